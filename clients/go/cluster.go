@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// slotCount is the number of attempts that may be under way. Further callers wait in order.
-	slotCount = 64
+	// These many attempts may be under way, because each needs a connection. Others wait in order.
+	slotCount, renewalSlotCount = 64, 256
 	// After each round in which all nodes have failed, a call pauses twice as long.
 	minPause, maxPause = 2 * time.Millisecond, 100 * time.Millisecond
 	// minAttempts applies even to a hurried request. One URL may be a proxy for several nodes.
@@ -29,9 +29,9 @@ type Cluster struct {
 	err        error // The wrong setting that NewCluster could not return.
 	nodes      []*node
 	preference preference
-	slots      chan struct{}
-	newWaiters chan struct{} // The slots for the first poll of each waiter.
-	served     atomic.Pointer[time.Time]
+	// Calls, the first polls of waiters, and the renewals of holders never wait for each other's slots.
+	calls, newWaiters, renewals chan struct{}
+	served                      atomic.Pointer[time.Time]
 }
 
 // New returns a cluster, or an error that matches [ErrInvalid].
@@ -39,7 +39,8 @@ func New(config Config) (*Cluster, error) {
 	if err := config.complete(); err != nil {
 		return nil, err
 	}
-	c := &Cluster{config: config, slots: make(chan struct{}, slotCount), newWaiters: make(chan struct{}, slotCount)}
+	c := &Cluster{config: config, calls: make(chan struct{}, slotCount),
+		newWaiters: make(chan struct{}, slotCount), renewals: make(chan struct{}, renewalSlotCount)}
 	c.served.Store(&time.Time{})
 	for _, address := range config.Nodes {
 		each, err := newNode(address, &config)
@@ -88,8 +89,8 @@ func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
 		if err != nil && !isDecision(err) && (ctx.Err() == nil || n.noteAbandoned(began)) {
 			c.preference.move(n.index, (n.index+1)%size)
 		}
-		if !r.isUrgent {
-			<-c.slots
+		if r.slots != nil {
+			<-r.slots
 		}
 		if err == nil || isDecision(err) {
 			return answer, err
@@ -105,7 +106,7 @@ func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
 			sleep(ctx, pause)
 			pause = least(2*pause, maxPause)
 		}
-		if ctx.Err() != nil || !r.isUrgent && takeSlot(ctx, c.slots) != nil {
+		if ctx.Err() != nil || r.slots != nil && takeSlot(ctx, r.slots) != nil {
 			return nil, fmt.Errorf("%w, after: %v", ctx.Err(), err)
 		}
 	}
@@ -115,17 +116,17 @@ func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
 // to end, one timeout after the other.
 func (c *Cluster) admitFirst(ctx context.Context, r *request) error {
 	called := time.Now()
-	if err := ctx.Err(); err != nil || r.isUrgent {
+	if err := ctx.Err(); err != nil || r.slots == nil {
 		return err
 	}
-	if err := takeSlot(ctx, c.slots); err != nil {
+	if err := takeSlot(ctx, r.slots); err != nil {
 		return err
 	}
 	outage := least(time.Since(called), time.Since(*c.served.Load()))
 	if outage <= c.config.RetryFor || outage/time.Duration(len(c.nodes)) <= c.config.Timeout {
 		return nil
 	}
-	<-c.slots
+	<-r.slots
 	return unavailable("no node has served the requests before this one%s", c.config.source)
 }
 

@@ -67,7 +67,9 @@ func (l *Lock) keepRenewing(roundTrip time.Duration) {
 	pause, failure := interval-roundTrip, errLate
 	for sleep(l.ctx, least(pause, l.trustLeft())) && l.Held() {
 		ctx, cancel := context.WithTimeout(l.ctx, l.trustLeft())
-		renewal, err := l.owner.renew(ctx, l.Number, nil, greatest(interval, 2*roundTrip))
+		r := l.owner.renewal(l.Number)
+		r.slots, r.timeout = l.owner.cluster.renewals, greatest(interval, 2*roundTrip)
+		renewal, err := l.owner.cluster.ask(ctx, r)
 		cancel()
 		switch {
 		case err == nil && l.Held():

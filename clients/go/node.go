@@ -29,7 +29,7 @@ type request struct {
 	timeout, retryFor time.Duration
 	wait              time.Duration // The node may wait this long on purpose.
 	first             *node         // It replaces the preferred node.
-	isUrgent          bool          // The request does not wait for a slot.
+	slots             chan struct{} // Unless it is nil, each attempt waits for one.
 	mayBeRedirected   bool          // With --redirect, only the leader answers.
 	// polls numbers the attempts to take a lock. Such an attempt is never canceled: it may still
 	// arrive after its owner has left the queue, and only its reply tells us so.
@@ -86,7 +86,7 @@ func newNode(address string, config *Config) (*node, error) {
 		DialContext:         (&net.Dialer{Timeout: config.Timeout}).DialContext,
 		TLSHandshakeTimeout: config.Timeout,
 		TLSClientConfig:     trust,
-		MaxIdleConnsPerHost: 2 * slotCount,
+		MaxIdleConnsPerHost: slotCount + renewalSlotCount,
 		DisableCompression:  true,
 	}}, nil
 }
@@ -120,6 +120,9 @@ func (n *node) exchange(ctx context.Context, r *request, timeout time.Duration) 
 	if err != nil {
 		if isReused && ctx.Err() == nil { // a firewall may have dropped the idle connections too
 			n.transport.CloseIdleConnections()
+		}
+		if ctx.Err() == nil && attempt.Err() != nil { // do not blame the caller's context
+			err = os.ErrDeadlineExceeded
 		}
 		return nil, nil, err
 	}

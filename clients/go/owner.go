@@ -53,7 +53,9 @@ func (o *owner) acquire(ctx context.Context) (*Lock, error) {
 	for lateReplies := 0; lateReplies < maxLateReplies; {
 		grant, err := o.take(ctx)
 		if err == nil && (o.ttl > maxGrant || !o.isFresh(grant)) {
-			grant, err = o.renew(ctx, grant.Number, grant.node, 0)
+			r := o.renewal(grant.Number)
+			r.first = grant.node
+			grant, err = o.cluster.ask(ctx, r)
 		}
 		switch {
 		case err == nil && o.isFresh(grant):
@@ -119,9 +121,10 @@ func (o *owner) goesOnAfter(err error) bool {
 // poll reports its outcome while ctx lasts, and gives back what it has got too late.
 func (o *owner) poll(ctx context.Context, count int, outcomes chan<- outcome) {
 	r := o.request("POST", "ttl_ms", milliseconds(least(o.ttl, maxGrant)))
-	if r.polls, r.isUrgent = &o.polls, o.waits; o.waits {
+	r.polls, r.slots = &o.polls, o.cluster.calls
+	if o.waits {
 		r.target += "&wait_ms=" + milliseconds(placeTime)
-		r.wait, r.timeout = placeTime/2, pollInterval
+		r.slots, r.wait, r.timeout = nil, placeTime/2, pollInterval
 		r.first = o.cluster.nodes[(o.cluster.preference.first()+count)%len(o.cluster.nodes)]
 	}
 	grant, err := o.cluster.ask(ctx, r)
@@ -166,14 +169,12 @@ func (o *owner) giveBack(number int64) {
 	}
 }
 
-func (o *owner) renew(ctx context.Context, number int64, first *node, timeout time.Duration) (*reply, error) {
-	r := o.request("PUT", "number", decimal(number), "ttl_ms", milliseconds(o.ttl))
-	r.first, r.timeout = first, timeout
-	return o.cluster.ask(ctx, r)
+func (o *owner) renewal(number int64) *request {
+	return o.request("PUT", "number", decimal(number), "ttl_ms", milliseconds(o.ttl))
 }
 
 func (o *owner) request(method string, pairs ...string) *request {
-	return &request{method: method, isUrgent: true, retryFor: pollInterval,
+	return &request{method: method, retryFor: pollInterval,
 		target:     targetOf([]string{"lock", o.name}, append([]string{"owner", o.id}, pairs...)...),
 		isExpected: func(it *reply) bool { return it.Owner == o.id && it.Number > 0 }}
 }

@@ -215,7 +215,7 @@ func (s *Sequence) fetch(ctx context.Context, count uint64) (span, error) {
 }
 
 func (s *Sequence) ask(ctx context.Context, count uint64) (span, error) {
-	answer, err := s.cluster.ask(ctx, &request{method: "POST", mayBeRedirected: true,
+	answer, err := s.cluster.ask(ctx, &request{method: "POST", slots: s.cluster.calls, mayBeRedirected: true,
 		target:     targetOf([]string{"seq", s.name}, "count", decimal(count), "highest", decimal(s.highest)),
 		isExpected: func(it *reply) bool { return it.First != nil && it.Count == count }})
 	if err == nil && s.highest != 0 && *answer.First <= s.highest {

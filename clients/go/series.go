@@ -60,7 +60,7 @@ func (s *Series) Create(ctx context.Context) error {
 		return s.err
 	}
 	d := s.definition
-	_, err := s.cluster.ask(ctx, &request{method: "PUT",
+	_, err := s.cluster.ask(ctx, &request{method: "PUT", slots: s.cluster.calls,
 		target: targetOf([]string{"series", s.name}, "format", d.Format, "restart", d.Restart,
 			"dates", d.Dates, "start", decimal(d.Start), "max", decimal(d.Max)),
 		isExpected: func(it *reply) bool { return it.Name == s.name }})
@@ -165,6 +165,7 @@ func (s *Series) takeBatch(ctx context.Context, documents []Document, highest st
 
 // change creates the series if the request finds it missing.
 func (s *Series) change(ctx context.Context, r *request) (*reply, error) {
+	r.slots = s.cluster.calls
 	answer, err := s.cluster.ask(ctx, r)
 	if !errors.Is(err, Named("no-series")) || s.definition == (Definition{}) {
 		return answer, err

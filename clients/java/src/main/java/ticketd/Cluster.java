@@ -42,8 +42,6 @@ public final class Cluster {
     }
   }
 
-  /** The number of attempts that may be under way. Further callers wait in order. */
-  private static final int SLOTS = 64;
   /** Even a hurried request gets this many. One URL may be a proxy for several nodes. */
   private static final int MIN_ATTEMPTS = 3;
   // After each round in which all nodes have failed, a call pauses twice as long.
@@ -51,9 +49,11 @@ public final class Cluster {
   static final long MAX_PAUSE = MILLISECONDS.toNanos(100);
 
   final long timeout;
-  /** The slots for the first poll of each waiter. */
-  final Semaphore newWaiters = new Semaphore(SLOTS, true);
-  private final Semaphore slots = new Semaphore(SLOTS, true);
+  // These many attempts may be under way, because each needs a connection. Others wait in order.
+  final Semaphore calls = new Semaphore(64, true);
+  final Semaphore newWaiters = new Semaphore(64, true);
+  final Semaphore renewals = new Semaphore(256, true);
+  final Semaphore unlimited = new Semaphore(Integer.MAX_VALUE);
   private final long retryFor;
   private final String source;
   private final List<Node> nodes;
@@ -92,7 +92,8 @@ public final class Cluster {
   Reply ask(Request request) throws TicketdException, InterruptedException {
     final int size = nodes.size();
     var failures = new Failures(size);
-    long began = admitFirst(request);
+    final Semaphore slots = request.slots != null ? request.slots : calls;
+    long began = admitFirst(slots);
     Node node = request.first != null ? request.first : node(0);
     for (long pause = MIN_PAUSE; ; node = nodes.get((node.index + 1) % size)) {
       try {
@@ -110,13 +111,13 @@ public final class Cluster {
         long limit = mayHurry ? Math.min(retryFor, request.retryFor) : retryFor;
         failures.add(failure, System.nanoTime() - began >= limit);
       } finally {
-        if (!request.isUrgent) slots.release();
+        slots.release();
       }
       if (failures.count % size == 0) {
         NANOSECONDS.sleep(pause);
         pause = Math.min(2 * pause, MAX_PAUSE);
       }
-      if (!request.isUrgent) slots.acquire();
+      slots.acquire();
     }
   }
 
@@ -124,9 +125,8 @@ public final class Cluster {
    * Gets a slot, and returns the time. Fails during a long outage, or a queue of thousands would
    * take hours to end, one timeout after the other.
    */
-  private long admitFirst(Request request) throws Unavailable, InterruptedException {
+  private long admitFirst(Semaphore slots) throws Unavailable, InterruptedException {
     long called = System.nanoTime();
-    if (request.isUrgent) return called;
     slots.acquire();
     long now = System.nanoTime();
     long outage = Math.min(now - called, now - served);

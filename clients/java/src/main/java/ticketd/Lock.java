@@ -98,6 +98,7 @@ public final class Lock implements AutoCloseable {
     final Future<?> expiry = Background.runAfter(trustLeft(), this::isHeld);
     Request request = owner.renewal(number, null);
     request.timeout = timeout;
+    request.slots = owner.cluster.renewals;
     request.isWanted = this::isHeld;
     request.retryFor = 0; // The loop goes on, and keeps the reason for the warning.
     while (isHeld()) {

@@ -142,7 +142,7 @@ final class Owner {
   private void send(int count, boolean waits, CompletableFuture<Reply> grant) {
     var request = request("POST").with("ttl_ms", millisOf(Math.min(ttl, MAX_GRANT)));
     request.polls = polls;
-    request.isUrgent = waits;
+    request.slots = waits ? cluster.unlimited : cluster.calls;
     request.isWanted = () -> !grant.isDone();
     if (waits) {
       request.with("wait_ms", millisOf(PLACE_TIME));
@@ -196,7 +196,7 @@ final class Owner {
     var request = new Request(method, reply -> method.equals("DELETE")
         ? reply.json().containsKey("held")
         : reply.text("owner").equals(id) && reply.number("number") != null, "lock", name);
-    request.isUrgent = true;
+    request.slots = cluster.unlimited;
     request.retryFor = POLL_INTERVAL;
     return request.with("owner", id);
   }

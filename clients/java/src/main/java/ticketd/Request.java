@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.net.URLEncoder;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -42,8 +43,8 @@ final class Request {
   long wait;
   /** Replaces the preferred node, unless it is null. */
   Node first;
-  /** The request does not wait for a slot. */
-  boolean isUrgent;
+  /** Replaces the cluster's slots for calls, unless it is null. */
+  Semaphore slots;
   /** With --redirect, only the leader answers. */
   boolean mayBeRedirected;
   /** False ends the call like an interrupt, but only before the next attempt. */
