@@ -62,7 +62,7 @@ public final class Sequence {
    */
   private static final class Group {
     /** Its first holder sends the request. If that one is interrupted, the next sends it again. */
-    final ReentrantLock turn = new ReentrantLock();
+    final ReentrantLock turn = new ReentrantLock(true);
     int count;
     long first;
     TicketdException failure;
@@ -75,9 +75,11 @@ public final class Sequence {
   private final String name;
   private final int cacheSize;
   private final long max;
-  /** Is held while a request is under way, and guards highest. All ids in here are unsigned. */
+  /** Is held while a request is under way, and guards the next two. All ids are unsigned. */
   private final ReentrantLock sending = new ReentrantLock(true);
   private long highest;
+  /** The last group that got its ids. Its callers never wait for {@link #sending} again. */
+  private Group served = new Group();
 
   // The monitor guards these. The spare ids come after the cached ones, and fill a whole cache.
   private final Object monitor = new Object();
@@ -148,6 +150,10 @@ public final class Sequence {
   private void serve(Group group) throws InterruptedException {
     sending.lockInterruptibly();
     try {
+      // Queue up behind the last group's callers. Those that call again then share this request,
+      // instead of missing it by microseconds.
+      served.turn.lockInterruptibly();
+      served.turn.unlock();
       synchronized (monitor) {
         unsent = unsent == group ? new Group() : unsent;
       }
@@ -161,6 +167,7 @@ public final class Sequence {
           spareFirst = 0;
         }
       }
+      served = group;
     } catch (TicketdException e) {
       group.failure = e;
     } finally {
