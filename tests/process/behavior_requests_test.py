@@ -74,7 +74,7 @@ class Retries(RequestRows):
                 listener.settimeout(60)
                 dripping = pool.submit(drip, listener, beginning)
                 url = f"http://127.0.0.1:{listener.getsockname()[1]}"
-                with self.fails("unavailable", 0, True, says="timed out|deadline"):
+                with self.fails("unavailable", 0, True, says="timed out|timeout|deadline"):
                     self.series(url, retry=0, timeout=1).take("a")
                 dripping.result()
 
