@@ -226,8 +226,9 @@ class Failures {
 
 /** The nodes of one cluster. */
 class Cluster {
-  firstPolls = new Slots();
-  #attempts = new Slots();
+  firstPolls = new Slots(64);
+  renewals = new Slots(256);
+  #calls = new Slots(64);
   #nodes;
   #retrySeconds;
   #preferred;
@@ -254,25 +255,30 @@ class Cluster {
    * With `skipsQueue`, it needs no slot. With `outlivesSignal`, an attempt that was sent goes on
    * after the abort, but does not keep the process alive.
    * The two limits can only shorten those of the client, and begin with the first slot. Each node
-   * is asked once before `retryMs` counts, or a silent one could use up that time. */
-  async ask(request, { timeoutMs, retryMs = Infinity } = {}) {
+   * is asked once before `retryMs` counts, or a silent one could use up that time. `firstNode`
+   * replaces the preferred node, and leaves the preference as it is. */
+  async ask(request, { timeoutMs, retryMs = Infinity, firstNode,
+                       slots = request.skipsQueue ? null : this.#calls } = {}) {
     const called = performance.now();
     const attempts = retryMs ? Math.max(this.size, MIN_ATTEMPTS) : this.size;
-    const slots = request.skipsQueue ? null : this.#attempts;
-    let failures, began, index;
+    const preferred = firstNode === undefined ? this.#preferred : null;
+    let failures, began;
+    let index = firstNode;
     for (let pauseMs = FIRST_PAUSE_MS; ;) {
       request.signal?.throwIfAborted();
-      if (slots && !slots.take()) await this.#waitForSlot(request.signal, called);
+      if (slots && !slots.take()) await this.#waitForSlot(slots, request.signal, called);
       const sent = performance.now();
       began ??= sent;
       index ??= this.#preferred.index;
       try {
-        return await this.askNode(index, request, timeoutMs);
+        const reply = await this.askNode(index, request, timeoutMs);
+        preferred?.noteAnswer(index, reply.sent);
+        return reply;
       } catch (error) {
         if (error.isFromCluster) throw error;
         index = (index + 1) % this.size;
         const hasFailed = !request.signal?.aborted || (!request.waitMs && this.#isSilent(sent));
-        if (hasFailed) this.#preferred.moveTo(index);
+        if (hasFailed) preferred?.moveTo(index);
         request.signal?.throwIfAborted();
         failures ??= new Failures(this.size);
         failures.add(error);
@@ -298,11 +304,11 @@ class Cluster {
 
   /** Throws after a long outage. Otherwise each call of a long queue would wait for the same silent
    * nodes in its turn. */
-  async #waitForSlot(signal, called) {
-    await this.#attempts.wait(signal);
+  async #waitForSlot(slots, signal, called) {
+    await slots.wait(signal);
     const ms = Math.max(this.#retrySeconds * 1000, this.size * this.timeoutMs);
     if (performance.now() - Math.max(called, this.#availableAt) < ms) return;
-    this.#attempts.release();
+    slots.release();
     throw new errors.Unavailable(`no node was available for ${ms / 1000} s: ${this.#lastFailure}`);
   }
 
@@ -313,7 +319,7 @@ class Cluster {
       const limitMs = Math.min(timeoutMs, this.timeoutMs) + (request.waitMs ?? 0);
       const reply = await node.ask(request, limitMs);
       this.#availableAt = performance.now();
-      this.#preferred.noteAnswer(index, reply.sent);
+      reply.node = index;
       return reply;
     } catch (cause) {
       const isRetried = RETRIED_STATUSES.includes(cause.status) ||

@@ -73,7 +73,7 @@ class Lock {
     for (let due = taken + interval; await this.#lastsUntil(due);) {
       try {
         const timeoutMs = Math.max(interval, 2 * roundTrip);
-        const { sent } = await this.#owner.renew(this.number, { timeoutMs, retryMs: 0 });
+        const { sent } = await this.#owner.keep(this.number, timeoutMs);
         roundTrip = performance.now() - sent;
         this.#failure = undefined;
         if (!this.lost.aborted) this.#trust(sent);
@@ -143,7 +143,11 @@ class Owner {
       `replies are too slow for the lock '${this.#name}'. Raise its ttlSeconds`);
   }
 
-  renew(number, limits, signal) {
+  keep(number, timeoutMs) {
+    return this.#renew(number, { timeoutMs, retryMs: 0, slots: this.#cluster.renewals });
+  }
+
+  #renew(number, limits, signal) {
     return this.#cluster.ask(this.#request("PUT", { number, ttl_ms: this.ttlMs }, signal), limits);
   }
 
@@ -171,7 +175,7 @@ class Owner {
     if (this.ttlMs <= MAX_GRANT_MS && isFresh(grant)) return grant;
     try {
       const retryMs = Math.max(deadline - performance.now(), FAILOVER_MS);
-      const reply = await this.renew(grant.json.number, { retryMs }, signal);
+      const reply = await this.#renew(grant.json.number, { retryMs, firstNode: grant.node }, signal);
       return isFresh(reply) ? reply : null;
     } catch (error) {
       if (error instanceof errors.NotLockHolder) return null;
@@ -194,8 +198,10 @@ class Owner {
     const nodes = this.#cluster.rotation();
     for (let due = 0; performance.now() < deadline;) {
       if (performance.now() >= due) {
+        // This may throw, so it comes before the slot.
+        const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: this.#pollsSent + 1 });
         if (this.#pollsSent === 0 && !await this.#takeSlot(deadline, signal)) break;
-        polls.add(this.#poll(nodes.next().value, signal));
+        polls.add(this.#poll(nodes.next().value, request));
         due = performance.now() + POLL_MS;
       }
       const ended = await firstOf(polls, Math.min(due, deadline) - performance.now(), signal);
@@ -222,8 +228,8 @@ class Owner {
     return slots.take() || slots.wait(signal, deadline - performance.now());
   }
 
-  #poll(node, signal) {
-    const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: ++this.#pollsSent });
+  #poll(node, request) {
+    this.#pollsSent++;
     request.waitMs = PLACE_MS / 2;
     const asked = this.#cluster.askNode(node, request, POLL_TIMEOUT_MS);
     const poll = this.#outcomeOf(asked).then((outcome) => ({ ...outcome, poll, node }));

@@ -3,7 +3,6 @@
 
 const { clearTimeout, setTimeout } = require("./builtins.js").timers;
 
-const SLOTS = 64;
 // The callbacks of each signal. They share a listener, because adding one searches all the others.
 const callbacksOf = new WeakMap();
 
@@ -41,10 +40,14 @@ function firstOf(promises, ms, signal) {
 /** Limits how many requests are under way, because each needs a connection. Serves callers in
  * order. */
 class Slots {
-  #free = SLOTS;
+  #free;
   #waiters = new Set();
   // This sees later waiters too. A new iterator would have to skip the deleted ones each time.
   #inOrder = this.#waiters.values();
+
+  constructor(size) {
+    this.#free = size;
+  }
 
   /** Returns true if it has taken a free slot. */
   take() {

@@ -2,14 +2,17 @@
 """The table of behavior: locks at slow, silent or broken nodes. See support/behavior.py."""
 
 import json
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from support.behavior import Rows, issued, parameters_of, refusal, row
 from support.figures import report
 from support.harness import main, wait_until
+from support.pace import assert_holds
 from support.scripted_server import SILENCE, response
 
+RENEWAL_SLOTS = 256
 NUMBER = 2**62 + 1
 HELD = refusal(409, "lock-held", True, keeps_place=True)
 BUSY = refusal(503, "busy", True)
@@ -163,6 +166,33 @@ class Replies(Rows):
         self.driver.settle()
         self.assertEqual("7", client.series("s").take("a"))
         self.assertEqual([], sent(far, "PUT"))
+
+    @row()
+    def test_a_grant_at_a_later_node_is_renewed_there_and_moves_no_other_call(self):
+        near = self.serve(lambda it: issued(it) if "/series/" in it.target else HELD)
+        client = self.client(near, far := self.node_with())
+        client.lock("a", ttl=600)
+        self.assertEqual("7", client.series("s").take("a"))
+        self.assertEqual([["/series"], ["/lock/a"]],
+                         [[it.target[:7] for it in sent(server, "PUT")] for server in (near, far)])
+
+    @row()
+    def test_hundreds_of_holders_renew_over_a_limited_number_of_connections(self):
+        def renew(request):
+            if (owner := parameters_of(request)["owner"]) not in confirmed:
+                confirmed.add(owner)
+                return granted(request)
+            renewing.append(owner)
+            may_answer.wait()
+            return granted(request)
+        confirmed, renewing, may_answer = set(), [], threading.Event()
+        self.addCleanup(may_answer.set)
+        client = self.client(self.node_with(renewals=[renew]))
+        locks = [client.lock("a", ttl=600) for _ in range(RENEWAL_SLOTS + 20)]
+        wait_until(lambda: len(renewing) >= RENEWAL_SLOTS, "the first renewals", 60)
+        assert_holds(lambda: len(set(renewing)) == RENEWAL_SLOTS, "the limit", 2)
+        may_answer.set()
+        wait_until(lambda: len(set(renewing)) == len(locks), "all renewals", 60)
 
     @row()
     def test_a_waiter_pauses_once_all_nodes_have_failed(self):

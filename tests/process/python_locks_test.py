@@ -3,8 +3,10 @@
 
 import asyncio
 import contextlib
+import itertools
 import json
 import socket
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -212,6 +214,27 @@ class Slots(ProcessTest):
 
     def test_the_child_of_a_fork_has_all_its_slots(self):
         self.assertEqual(1, in_fork(self.client.sequence("ids").next))
+
+    def test_a_signal_handler_may_interrupt_the_slots_anywhere(self):
+        """The handler sends a request, and then raises."""
+        def interrupt(frame, _event, _argument):
+            if not frame.f_code.co_filename.endswith("slots.py"):
+                return None
+            if next(steps) == chosen:
+                client.holder("inner")
+                raise KeyboardInterrupt
+            return interrupt
+        client = self.enterContext(ticketd.Client(self.new_cluster(1)[1].url))
+        chosen, steps = -1, itertools.count()
+        while next(steps) > chosen:  # until a call ends before the chosen step
+            chosen, steps = chosen + 1, itertools.count()
+            sys.settrace(interrupt)
+            with contextlib.suppress(KeyboardInterrupt):
+                client.holder("outer")
+            sys.settrace(None)
+            # pylint: disable-next=protected-access
+            self.assertEqual(0, len(client.cluster._slots["calls"].claim()._queue.holders), chosen)
+        self.assertGreater(chosen, 10)
 
     def test_callers_get_a_slot_in_order_and_an_interrupted_one_gets_none(self):
         with self.on_wait(mock.Mock(side_effect=KeyboardInterrupt)):

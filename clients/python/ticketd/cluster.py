@@ -11,13 +11,13 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 from urllib.parse import SplitResult, quote, urlsplit
 
 from ticketd.errors import Error, Refusal, Unavailable, refusal_of
 from ticketd.exchange import Response, response_on
 from ticketd.forks import fork_count
-from ticketd.slots import Slots
+from ticketd.slots import RENEWAL_SLOTS, Slot, Slots
 from ticketd.threads import Runtime, pause, this_runtime, with_sockets
 
 DEFAULT_URL = "http://127.0.0.1:8000"
@@ -47,8 +47,10 @@ class Request(NamedTuple):
     wait: float = 0
     # With --redirect, only the leader answers such a request.
     may_be_redirected: bool = False
-    # False if other calls must not delay the request, or if it would delay them for long.
-    needs_slot: bool = True
+    # None if other calls must not delay the request, or if it would delay them for long.
+    slots: Literal["calls", "renewals"] | None = "calls"
+    # Replaces the preferred node, and leaves the preference as it is.
+    first_node: int | None = None
     # Runs before each attempt, and raises if nobody waits for the reply.
     check_wanted: Callable[[], None] = lambda: None
 
@@ -58,6 +60,7 @@ class Reply(NamedTuple):
     is_replayed: bool
     # time.monotonic() before the successful attempt.
     sent: float
+    node: int = 0
 
 
 class Node:
@@ -244,7 +247,7 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
         self.size = len(nodes)
         self.timeout = timeout
         self.first_polls = Slots()
-        self._attempts = Slots()
+        self._slots = {"calls": Slots(), "renewals": Slots(RENEWAL_SLOTS)}
         self._nodes = nodes
         self._retry_seconds = retry_seconds
         self._preferred = Preference(nodes)
@@ -256,29 +259,32 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
         """The two limits can only shorten those of the client, and begin with the first slot. Each
         node is asked once before `retry_seconds` counts, or a silent one could use up that time."""
         called = began = time.monotonic()
-        failures, index, pause_seconds = None, 0, FIRST_PAUSE_SECONDS
-        attempts = max(self.size, MIN_ATTEMPTS) if retry_seconds else self.size
+        failures, index, pause_seconds = None, request.first_node, FIRST_PAUSE_SECONDS
         while True:
-            with self._attempts.claim() as slot:
-                if request.needs_slot and not slot.take():
+            with self._claim(request) as slot:
+                if slot and not slot.take():
                     slot.wait()
                     self._raise_after_outage(called)
                 request.check_wanted()
-                if not failures:
-                    began, index = time.monotonic(), self._preferred.index
+                began = began if failures else time.monotonic()
+                index = self._preferred.index if index is None else index
                 try:
-                    return self.ask_node(index, request, timeout)
+                    reply = self.ask_node(index, request, timeout)
+                    if request.first_node is None:
+                        self._preferred.note_answer(index, reply.sent)
+                    return reply
                 except (Refusal, Unavailable) as error:
                     if isinstance(error, Refusal) and error.is_from_cluster:
                         raise
                     last = error
                 index = (index + 1) % self.size
-                self._preferred.move_to(index)
+                if request.first_node is None:
+                    self._preferred.move_to(index)
             failures = failures or _Failures(self.size)
             failures.add(last)
-            limit = retry_seconds if failures.count >= attempts else math.inf
-            is_late = time.monotonic() - began >= min(limit, self._retry_seconds)
-            failures.raise_if_final(last, is_late)
+            may_end = failures.count >= max(self.size, MIN_ATTEMPTS if retry_seconds else 0)
+            failures.raise_if_final(last, time.monotonic() - began >= min(
+                retry_seconds if may_end else math.inf, self._retry_seconds))
             if failures.count % self.size == 0:
                 pause(pause_seconds)
                 pause_seconds = min(2 * pause_seconds, PAUSE_SECONDS)
@@ -296,8 +302,7 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
             self._last_failure = failure = f"{node.url.geturl()}: {error}{node.source}"
             raise Unavailable(failure) from error
         self._available_at = time.monotonic()
-        self._preferred.note_answer(index, reply.sent)
-        return reply
+        return Reply(reply.json, reply.is_replayed, reply.sent, index)
 
     def rotation(self) -> Iterator[int]:
         """Yields the indexes of the nodes in turn, without end."""
@@ -306,6 +311,11 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
     def close(self) -> None:
         for node in self._nodes:
             node.close()
+
+    def _claim(self, request: Request) -> contextlib.AbstractContextManager[Slot | None]:
+        if request.slots is None:
+            return contextlib.nullcontext()
+        return self._slots[request.slots].claim()
 
     def _raise_after_outage(self, called: float) -> None:
         """Otherwise each call of a long queue would wait for the same silent nodes in its turn."""

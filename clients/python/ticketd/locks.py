@@ -221,7 +221,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         return reply.sent + self._ttl * TRUSTED_SHARE
 
     def keep_renewing(self, reply: Reply, lost: Loss) -> None:
-        request = self._renewal(reply)
+        request = self._renewal(reply)._replace(slots="renewals")
         interval = min(self._ttl / RENEWALS_PER_TTL, MAX_RENEWAL_SECONDS)
         timeout = max(interval, 2 * (time.monotonic() - reply.sent))
         failure = None
@@ -286,7 +286,8 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         if self._ttl > MAX_GRANT_SECONDS or not is_fresh():
             retry_seconds = max(deadline - time.monotonic(), FAILOVER_SECONDS)
             try:
-                reply = self._cluster.ask(self._renewal(reply), retry_seconds=retry_seconds)
+                reply = self._cluster.ask(self._renewal(reply)._replace(first_node=reply.node),
+                                          retry_seconds=retry_seconds)
             except errors.NotLockHolder:
                 return None
         return reply if is_fresh() and reply.json["owner"] == self._id else None
@@ -386,7 +387,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
         owner = self._id
         target = _target(self._name, wait, owner=owner, **parameters)
-        return Request(method, target, is_expected, needs_slot=method == "POST")
+        return Request(method, target, is_expected, slots="calls" if method == "POST" else None)
 
 
 def holder_of(cluster: Cluster, name: str, other_than: int | None = None) -> Holder | None:
@@ -395,7 +396,7 @@ def holder_of(cluster: Cluster, name: str, other_than: int | None = None) -> Hol
     try:
         held = cluster.ask(Request("GET", _target(name, wait, number=other_than),
                                    lambda it: it.get("name") == name, wait=wait,
-                                   needs_slot=not wait)).json
+                                   slots=None if wait else "calls")).json
     except errors.LockFree:
         return None
     return Holder(int(held["number"]), held["owner"], held["text"], held["since"])

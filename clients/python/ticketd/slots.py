@@ -2,16 +2,21 @@
 
 import collections
 import threading
+import weakref
 
 from ticketd.threads import Inbox, Runtime, this_runtime
 
 SLOTS = 64
+RENEWAL_SLOTS = 256
 
 
 class _Queue:  # pylint: disable=too-few-public-methods
-    def __init__(self) -> None:
-        self.guard = threading.Lock()
-        self.holders: set[Slot] = set()
+    def __init__(self, size: int) -> None:
+        self.size = size
+        # A signal handler may send a request while its thread has the guard. Or it may raise before
+        # __exit__ has done anything, and the slot is then freed with its object.
+        self.guard = threading.RLock()
+        self.holders: weakref.WeakSet[Slot] = weakref.WeakSet()
         # Empty unless all slots are taken.
         self.waiters: collections.OrderedDict[Slot, Inbox[bool]] = collections.OrderedDict()
 
@@ -26,7 +31,7 @@ class Slot:
         """Takes a free slot, or joins the queue and returns false."""
         queue = self._queue
         with queue.guard:
-            if len(queue.holders) < SLOTS:
+            if len(queue.holders) < queue.size:
                 queue.holders.add(self)
                 return True
             queue.waiters[self] = Inbox()
@@ -45,7 +50,7 @@ class Slot:
         with queue.guard:
             queue.waiters.pop(self, None)
             queue.holders.discard(self)
-            if queue.waiters and len(queue.holders) < SLOTS:
+            while queue.waiters and len(queue.holders) < queue.size:
                 first, inbox = queue.waiters.popitem(last=False)
                 queue.holders.add(first)
                 inbox.put(True)
@@ -54,9 +59,10 @@ class Slot:
 class Slots:  # pylint: disable=too-few-public-methods
     """Unlike a semaphore, serves callers in order. The child of a fork begins with free slots."""
 
-    def __init__(self) -> None:
+    def __init__(self, size: int = SLOTS) -> None:
+        self._size = size
         self._queues: dict[Runtime, _Queue] = {}
 
     def claim(self) -> Slot:
         key = this_runtime()
-        return Slot(self._queues.get(key) or self._queues.setdefault(key, _Queue()))
+        return Slot(self._queues.get(key) or self._queues.setdefault(key, _Queue(self._size)))

@@ -12,8 +12,6 @@ import { Client, errors } from "../../../clients/node/index.js";
 import { proxy, serve, until } from "./servers.mjs";
 
 const client = new Client({ timeoutSeconds: 60 });
-const waiting = (name) => client.lock(name, { waitSeconds: 0 })
-  .catch((error) => error.details.lock.waiting);
 
 test("a release aborts lost, and then frees the lock once", async (t) => {
   const [link, wait] = [await proxy(t), new AbortController()];
@@ -40,23 +38,6 @@ test("the clock decides a loss while no timer can run", async (t) => {
   assert.equal((await client.holder(t.name)).number, lock.number); // the work may still be ending
 });
 
-test("an aborted wait leaves the queue", async (t) => {
-  const [lock, wait] = [await client.lock(t.name), new AbortController()];
-  t.after(() => lock.release());
-  const second = client.lock(t.name, { signal: wait.signal });
-  await until(() => waiting(t.name));
-  wait.abort(new Error("enough"));
-  await assert.rejects(second, /enough/);
-  assert.equal(await waiting(t.name), 0);
-});
-
-test("an aborted take gives the lock back", async (t) => {
-  const [link, wait] = [await proxy(t), new AbortController()];
-  link.beforeReply = () => wait.abort();
-  await assert.rejects(link.client.lock(t.name, { signal: wait.signal }), { name: "AbortError" });
-  assert.equal(await client.holder(t.name), null);
-});
-
 test("an abort does not wait until each silent node was asked", async (t) => {
   const wait = new AbortController();
   let requests = 0;
@@ -68,26 +49,6 @@ test("an abort does not wait until each silent node was asked", async (t) => {
   await assert.rejects(silent.lock("a", { signal: wait.signal }), { name: "AbortError" });
   assert.ok(requests < 4);
   await until(() => requests === 4);
-});
-
-test("a take that arrives after its abort is undone", async (t) => {
-  for (const waitSeconds of [0, 60]) {
-    const [wait, sent] = [new AbortController(), []];
-    let grant;
-    const nodes = await serve(t, ({ method, url }, response) => {
-      const query = Object.fromEntries(new URLSearchParams(url.split("?")[1]));
-      sent.push([method, query.number]);
-      if (method === "DELETE") return response.end('{"held":false}');
-      grant = () => response.end(JSON.stringify({ owner: query.owner, number: "7" }));
-      wait.abort();
-    });
-    const asked = new Client({ nodes, timeoutSeconds: 60 })
-      .lock("a", { waitSeconds, signal: wait.signal });
-    await assert.rejects(asked, { name: "AbortError" });
-    grant();
-    await until(() => sent.length === 3);
-    assert.deepEqual(sent, [["POST", undefined], ["DELETE", undefined], ["DELETE", "7"]]);
-  }
 });
 
 test("an open poll does not keep the process alive", async (t) => {
@@ -105,14 +66,18 @@ test("an open poll does not keep the process alive", async (t) => {
   const library = new URL("../../../clients/node", import.meta.url).pathname;
   const run = async (nodes, ms) => (await promisify(execFile)(
     process.execPath, ["-e", program, library, nodes, ms], { timeout: 60_000 })).stdout;
-  const silent = net.createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
-  t.after(() => silent.close());
-  await once(silent, "listening");
+  // Silent only on its first connection, so that the release does not wait for it too.
+  const besideSilent = async (scheme) => {
+    let count = 0;
+    const silent = net.createServer((socket) => (count++ ? socket.destroy() : socket.resume()));
+    t.after(() => silent.close());
+    await once(silent.listen(0, "127.0.0.1"), "listening");
+    return run(`${scheme}://127.0.0.1:${silent.address().port},${process.env.TICKETD_NODES}`, 60_000);
+  };
   const forgetful = await serve(t, ({ method }, response) => {
     if (method === "DELETE") response.end('{"held":false}');
   });
-  const outputs = await Promise.all([run(forgetful, 2000), ...["http", "https"].map((scheme) =>
-    run(`${scheme}://127.0.0.1:${silent.address().port},${process.env.TICKETD_NODES}`, 60_000))]);
+  const outputs = await Promise.all([run(forgetful, 2000), ...["http", "https"].map(besideSilent)]);
   assert.deepEqual(outputs, ["TimeoutError\n", "released\n", "released\n"]);
 });
 
@@ -226,5 +191,8 @@ test("wrong arguments are refused at once", async () => {
     await assert.rejects(client.lock("a", wrong), RegExp(Object.keys(wrong)[0]));
   }
   await assert.rejects(client.lock(), TypeError);
+  // More often than there are slots.
+  for (let count = 0; count < 100; count++) await assert.rejects(client.lock("\ud83d"), URIError);
+  await (await client.lock("after wrong names")).release();
   await assert.rejects(client.watch("x".repeat(256)).next(), errors.InvalidRequest);
 });
