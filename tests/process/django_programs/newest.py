@@ -10,7 +10,7 @@ import re
 from unittest import mock
 
 from django.core.management import call_command
-from django.db import connection, transaction
+from django.db import NotSupportedError, connection, transaction
 from shop.models import CreditNote, Customer, Fee, Invoice, Receipt, Rent, Unguarded
 from shop.test_rules import command, issued
 from shop.test_writes import DATE, Case, sql
@@ -190,6 +190,11 @@ class Newest(Case):
             with mock.patch("ticketd.claims.command.run", return_value=0):  # it commits
                 self.assertEqual("", command("job", model.series.name))
             self.assertEqual(state, rows.get().state)
+
+    def test_another_database_is_refused_instead_of_finding_nothing(self):
+        with (mock.patch.object(connection, "vendor", "mysql"),
+              self.assertRaisesRegex(NotSupportedError, "PostgreSQL or SQLite")):
+            Invoice.series.newest_number([Invoice.objects.all()], DATE, None)
 
     def test_until_migrate_the_search_is_slow_but_right_and_the_job_says_so(self):
         def search():

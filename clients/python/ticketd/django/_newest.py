@@ -21,7 +21,10 @@ import string
 from collections.abc import Collection, Sequence
 from typing import Any
 
+from django.db import NotSupportedError
 from django.db.models import Case, CharField, F, Func, When
+
+from ticketd.django.guard import VENDORS
 
 # The parts of a format that all numbers of a period share, by the value of `restart`.
 _SHARED_PARTS = {"yearly": ("{year}", "{yy}"), "monthly": ("{year}", "{yy}", "{month}"),
@@ -46,9 +49,13 @@ class OfNumber(Func):  # pylint: disable=abstract-method
     def __init__(self, sql: str) -> None:
         super().__init__("number", template=f"({sql})", output_field=CharField())
 
-    def as_sqlite(self, compiler: Any, connection: Any, **options: Any) -> Any:
-        template = self.extra["template"].replace("greatest(", "max(")
-        return self.as_sql(compiler, connection, template=template, **options)
+    def as_sql(self, compiler: Any, connection: Any, *_: Any, **options: Any) -> Any:
+        """Another database could read `||` as OR, find no number, and so drop `highest`."""
+        if connection.vendor not in VENDORS:
+            raise NotSupportedError("ticketd's models need PostgreSQL or SQLite")
+        greatest = "max(" if connection.vendor == "sqlite" else "greatest("
+        template = self.extra["template"].replace("greatest(", greatest)
+        return super().as_sql(compiler, connection, template=template, **options)
 
 
 class Search:
