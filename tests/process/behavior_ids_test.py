@@ -2,6 +2,7 @@
 """The table of behavior: sequences. See support/behavior.py."""
 
 import functools
+import itertools
 import json
 from urllib.parse import quote
 
@@ -171,6 +172,21 @@ class Caches(IdRows):
         wait_until(lambda: len(self.relay.answered) == 2, "the next range")
         self.assertEqual((32, 31 + MAX_COUNT), sequence.range(MAX_COUNT))
         self.assertEqual(32 + MAX_COUNT, sequence.next())
+
+    @row()
+    def test_a_cache_never_has_the_ids_of_another_client_whatever_the_sizes(self):
+        client = self.client()
+        for cache in (1, 10, MAX_COUNT - 1, MAX_COUNT):
+            ours, theirs = client.sequence(f"s{cache}", cache=cache), client.sequence(f"s{cache}")
+            ranges = []
+            # A request cannot add a whole cache to the largest counts.
+            for count in (1, cache, cache + 1, MAX_COUNT - cache + 1, MAX_COUNT):
+                for size in (min(count, MAX_COUNT), 1, cache):
+                    ranges += ours.range(size), theirs.range(1)
+            with self.noting(cache):
+                self.assertEqual(sorted(ranges[::2]), ranges[::2])
+                for earlier, later in itertools.pairwise(sorted(ranges)):
+                    self.assertLess(earlier[1], later[0])
 
 
 class Checks(IdRows):

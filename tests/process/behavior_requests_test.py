@@ -284,15 +284,22 @@ class Crowds(Rows):
         self.assertLessEqual(self.driver.sockets() - before, 2 * SLOTS)
 
     @row()
-    def test_the_timeout_begins_after_the_queue(self):
-        def slowly(request):
-            time.sleep(0.5)
-            return issued(request).replace("Connection: close", KEEP_OPEN)
-        server = self.serve(slowly)
-        calls = begin_takes(self.client(server, timeout=5, retry=0).series("s"), 12 * SLOTS)
-        self.assertEqual({"7"}, {each.result() for each in calls})
-        self.assertEqual(len(calls), len(server.requests))
-        self.assertLessEqual(server.connections, 2 * SLOTS)
+    def test_the_timeout_begins_after_the_queue_and_any_answer_shows_that_there_is_no_outage(self):
+        def outlast_the_timeout(answer, expected):
+            def slowly(request):
+                time.sleep(0.5)
+                return answer(request).replace("Connection: close", KEEP_OPEN)
+            server, calls = self.serve(slowly), []
+            series = self.client(server, timeout=5, retry=0).series("s")
+            # The queue drains while it is filled. Its last call must have more than 5 s to wait.
+            while len(calls) - len(server.requests) < 12 * SLOTS and len(calls) < 40 * SLOTS:
+                calls += begin_takes(series, SLOTS)
+                self.driver.ping()
+            self.assertEqual({expected}, {each.outcome() for each in calls})
+            self.assertEqual(len(calls), len(server.requests))
+            self.assertLessEqual(server.connections, 2 * SLOTS)
+        outlast_the_timeout(issued, "7")
+        outlast_the_timeout(lambda _: refusal(410, "void"), "void")
 
     @row()
     def test_a_full_queue_delays_no_renewal_no_waiter_and_no_release(self):

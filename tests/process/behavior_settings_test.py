@@ -58,11 +58,15 @@ class Settings(Rows):
 
     @row()
     def test_an_error_does_not_quote_the_token_from_a_page_of_a_proxy(self):
-        for status, name in ((429, ""), (503, "unavailable"), (200, "unavailable")):
-            echo = self.serve(lambda it, code=status: response(code, it.headers["Authorization"]))
-            with self.fails(name, says="Bearer") as raised:
-                take(self.client(echo, token="secret", retry=0))
-            self.assertNotIn("secret", raised.exception.trace)
+        # Errors shorten a page. That must not cut a token in two, and leave its first part.
+        pages = (("secret", 1), ("secret", 2), ("secret" * 500, 1), ("secret+/.*$1=", 1))
+        for token, times in pages:
+            for status, name in ((429, ""), (503, "unavailable"), (200, "unavailable")):
+                echo = self.serve(response(status, f"Bearer {token}\n" * times))
+                with self.noting((token[:20], times, status)):
+                    with self.fails(name, says="Bearer") as raised:
+                        take(self.client(echo, token=token, retry=0))
+                    self.assertNotIn("secret", raised.exception.trace)
 
     @row()
     def test_a_client_with_an_authority_sends_a_token_in_plain_text_only_to_its_own_machine(self):

@@ -107,6 +107,35 @@ test("aborted calls leave the queue at once, with one listener, and lose no slot
   assert.deepEqual(names, [...Array(64).fill("first"), ...Array(64).fill("last")]);
 });
 
+test("a call that is aborted just when it gets a slot passes it on", async (t) => {
+  let lookups = 0;
+  const nodes = await serve(t, ({ url }, response) => {
+    if (!url.includes("answered")) return;
+    lookups++;
+    response.writeHead(404).end('{"name":"lock-free"}');
+  });
+  const crowded = new Client({ nodes, timeoutSeconds: 600 });
+  const begin = () => {
+    const call = new AbortController();
+    const asked = crowded.holder("silent", { signal: call.signal });
+    return { abort: () => call.abort(), ended: assert.rejects(asked, { name: "AbortError" }) };
+  };
+  const others = Array.from({ length: 63 }, begin);
+  t.after(() => others.forEach((each) => each.abort()));
+  // The last slot changes hands a few microtasks after the first abort. The second one tries each.
+  for (let microtasks = 0; microtasks < 50; microtasks++) {
+    const [sending, queued] = [begin(), begin()];
+    await endOfTurn();
+    sending.abort();
+    for (let passed = 0; passed < microtasks; passed++) await null;
+    queued.abort();
+    await Promise.all([sending.ended, queued.ended]);
+    const next = crowded.holder("answered");
+    await until(() => lookups > microtasks);
+    assert.equal(await next, null);
+  }
+});
+
 test("an early abort keeps the node, but aborts without any answer between leave it", async (t) => {
   let [call, now] = [null, performance.now()];
   t.mock.method(performance, "now", () => (now += 0.001));
