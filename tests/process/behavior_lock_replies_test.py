@@ -183,14 +183,18 @@ class Replies(Rows):
                 confirmed.add(owner)
                 return granted(request)
             renewing.append(owner)
+            # No renewal is due before 10 s, so none can time out and free its slot before 20 s.
+            if request.time < began + 20:
+                early.add(owner)
             may_answer.wait()
             return granted(request)
-        confirmed, renewing, may_answer = set(), [], threading.Event()
+        confirmed, renewing, early, may_answer = set(), [], set(), threading.Event()
         self.addCleanup(may_answer.set)
         client = self.client(self.node_with(renewals=[renew]))
+        began = time.monotonic()
         locks = [client.lock("a", ttl=600) for _ in range(RENEWAL_SLOTS + 20)]
         wait_until(lambda: len(renewing) >= RENEWAL_SLOTS, "the first renewals", 60)
-        assert_holds(lambda: len(set(renewing)) == RENEWAL_SLOTS, "the limit", 2)
+        assert_holds(lambda: len(early) <= RENEWAL_SLOTS, "the limit", 2)
         may_answer.set()
         wait_until(lambda: len(set(renewing)) == len(locks), "all renewals", 60)
 
