@@ -156,12 +156,12 @@ serve::Load Connection::load() const {
 }
 
 void Connection::write_ready(std::string& out) {
+  // Resume the requests that were waiting for time, or for space in the output buffer.
+  advance();
   if (stage_ != Stage::kServing || owner_.tree().may_send_to(*this)) {
     out.append(ready_);
     ready_.clear();
   }
-  // Resume the requests that were waiting for space in the output buffer.
-  if (stage_ == Stage::kServing && !queue_.empty()) advance();
 }
 
 std::size_t Connection::message_bytes(std::string_view out) const {
@@ -307,6 +307,10 @@ bool Connection::start(Request& request) {
   }
   if (sent_ > 0) return defer_read(request);
   if (unsettled_ || is_full()) return false;
+  if (connection_.is_slice_over()) {
+    connection_.write_soon();
+    return false;
+  }
   reading_ = true;
   start_read(request);
   return true;

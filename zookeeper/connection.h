@@ -69,6 +69,7 @@ class Connection final : public serve::Protocol, private tree::Client {
     /// The operations of a pending write.
     std::vector<Op> ops;
     bool is_deferred = false;
+    bool was_restarted = false;
   };
 
   // --- serve::Protocol ---------------------------------------------------------------------------

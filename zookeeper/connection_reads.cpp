@@ -134,6 +134,13 @@ void Connection::exists(const Read& read, const tree::FindNode& find) {
 void Connection::get_children(const Read& read) {
   if (!tree::is_valid_path(read.path)) return answer(Code::kNoNode);
   reader_->children(read.path, [this, read](const tree::Found& found) {
+    if (stage_ != Stage::kServing) return;
+    // Hundreds of clients may have waited for this list. Begin again when there is time, but only
+    // once, because the list may leave the cache meanwhile.
+    if (connection_.is_slice_over() && !std::exchange(queue_.front().was_restarted, true)) {
+      reading_ = false;
+      return connection_.write_soon();
+    }
     if (!found.node) return answer(Code::kNoNode);
     if (!may_read(*found.node)) return answer(Code::kNoAuth);
     if (found.names == nullptr) return answer(Code::kSystemError);

@@ -162,17 +162,6 @@ std::string grouped(const std::map<std::string, std::vector<std::string>>& group
   return text;
 }
 
-std::string say_watchers(Server& server, bool by_path) {
-  std::map<std::uint64_t, std::uint64_t> sessions;
-  server.visit_clients([&](const Connection& each) { sessions[each.number()] = each.session(); });
-  std::map<std::string, std::vector<std::string>> groups;
-  server.tree().watches().visit([&](const std::string& path, const tree::Client& client) {
-    const std::string session = hex(sessions[client.number()]);
-    by_path ? groups[path].push_back(session) : groups[session].push_back(path);
-  });
-  return grouped(groups);
-}
-
 std::string say_sessions(Server& server, const tree::Reader::Ephemerals& ephemerals) {
   const tree::Totals totals = server.tree().totals();
   std::string text = "SessionTracker dump:\nGlobal Sessions(" + std::to_string(totals.sessions) +
@@ -212,10 +201,39 @@ std::string answer_word(std::string_view word, Server& server,
   if (word == "mntr") return say_monitored(server);
   if (word == "cons") return say_clients(server);
   if (word == "wchs") return say_watches(server.tree().watches());
-  if (word == "wchc") return say_watchers(server, false);
-  if (word == "wchp") return say_watchers(server, true);
   if (word == "dump") return say_sessions(server, ephemerals);
   return decline_word(word);
+}
+
+bool lists_watches(std::string_view word) { return word == "wchc" || word == "wchp"; }
+
+WatchList::WatchList(std::string_view word, const Server& server)
+    : watches_(server.tree().watches()), by_path_(word == "wchp") {
+  server.visit_clients(
+      [&](const Connection& each) { sessions_[each.number()] = hex(each.session()); });
+}
+
+std::optional<std::string> WatchList::step() {
+  constexpr std::size_t kWatchesAtOnce = 2'000;
+  std::string_view heading;
+  const auto add = [&](const std::string& path, const tree::Client& client) {
+    const auto session = sessions_.find(client.number());
+    if (session == sessions_.end()) return;  // the client came after the command
+    if (!by_path_) {
+      paths_by_session_[session->second].append("\t").append(path).append("\n");
+      return;
+    }
+    if (std::exchange(heading, path) != path) text_.append(path).append("\n");
+    text_.append("\t").append(session->second).append("\n");
+  };
+  if (auto next = watches_.visit(next_path_, kWatchesAtOnce, add)) {
+    next_path_ = *std::move(next);
+    return std::nullopt;
+  }
+  for (const auto& [session, paths] : paths_by_session_) {
+    text_.append(session).append("\n").append(paths);
+  }
+  return std::move(text_);
 }
 
 std::string decline_word(std::string_view word) {

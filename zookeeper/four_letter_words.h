@@ -3,10 +3,14 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "services/tree/reader.h"
+#include "services/tree/watches.h"
 
 namespace ticketd::zookeeper {
 
@@ -32,5 +36,26 @@ std::string answer_word(std::string_view word, Server& server,
                         const tree::Reader::Ephemerals& ephemerals);
 /// Returns the answer to a command for which the caller lacks the permission.
 std::string decline_word(std::string_view word);
+
+/// Returns true if the command needs a WatchList instead of answer_word().
+bool lists_watches(std::string_view word);
+
+/// Writes the answer to `wchc` or `wchp` in short steps, because there may be millions of watches.
+/// A watch that begins or ends meanwhile may be missing.
+class WatchList {
+ public:
+  WatchList(std::string_view word, const Server& server);
+  /// Returns the answer after the last step.
+  std::optional<std::string> step();
+
+ private:
+  const tree::Watches& watches_;
+  const bool by_path_;
+  /// The session ids as text, by client number.
+  std::map<std::uint64_t, std::string> sessions_;
+  std::map<std::string, std::string> paths_by_session_;
+  std::string next_path_;
+  std::string text_;
+};
 
 }  // namespace ticketd::zookeeper

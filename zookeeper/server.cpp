@@ -1,5 +1,6 @@
 #include "zookeeper/server.h"
 
+#include <asio/post.hpp>
 #include <utility>
 
 #include "base/check.h"
@@ -51,11 +52,21 @@ void Server::log_close(std::string_view why) {
 }
 
 void Server::answer_word(std::string_view word, std::function<void(std::string)> done) {
+  if (lists_watches(word) && tree_->is_serving()) {
+    return list_watches(std::make_shared<WatchList>(word, *this), std::move(done));
+  }
   const auto answer = [this, word = std::string(word),
                        done = std::move(done)](const tree::Reader::Ephemerals& ephemerals) {
     done(zookeeper::answer_word(word, *this, ephemerals));
   };
   needs_ephemerals(word) ? reader_->all_ephemerals(answer) : answer({});
+}
+
+void Server::list_watches(std::shared_ptr<WatchList> list, std::function<void(std::string)> done) {
+  if (auto text = list->step()) return done(*std::move(text));
+  asio::post(loop(), lifetime_.guard([this, list = std::move(list), done = std::move(done)] {
+    if (connections() > 0) list_watches(list, done);  // otherwise the tree may be gone
+  }));
 }
 
 void Server::visit_clients(const std::function<void(const Connection&)>& see) const {

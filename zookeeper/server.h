@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/lifetime.h"
 #include "base/result.h"
 #include "net/serve/server.h"
 #include "services/tree/reader.h"
@@ -59,6 +60,7 @@ class Server final : public serve::Server {
   Server(Sockets sockets, Options options);
 
   std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
+  void list_watches(std::shared_ptr<WatchList> list, std::function<void(std::string)> done);
 
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
@@ -71,6 +73,7 @@ class Server final : public serve::Server {
   /// Earliest time for the next log line about closed connections.
   std::chrono::steady_clock::time_point next_note_{};
   std::uint64_t unlogged_closes_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace ticketd::zookeeper

@@ -82,7 +82,7 @@ void Connection::drain() {
   }
   closing_ = Closing::kDraining;
   const Load load = protocol_->load();
-  if (load.requests == 0 && out_.empty() && !load.in_request) {
+  if (load.requests == 0 && out_.empty() && drained(load)) {
     close();
     return;
   }
@@ -128,15 +128,14 @@ void Connection::write_soon() {
   }
 }
 
-/// Parses requests and writes responses until neither makes progress. Writing may make room for
-/// requests that are waiting in input_ or in the protocol.
+/// Parses requests and writes responses until neither makes progress, or the slice is over. Writing
+/// may make room for requests that are waiting in input_ or in the protocol.
 void Connection::advance() {
   const auto may_go_on = [this](bool wrote) {
     const Load load = protocol_->load();
     return (!input_.empty() && !full(load)) || (wrote && out_.empty() && load.requests > 0);
   };
-  bool wrote = false;
-  do {
+  for (bool goes_on = true; goes_on;) {
     std::string_view input = input_;
     parse(input);
     input_.erase(0, input_.size() - input.size());
@@ -146,9 +145,14 @@ void Connection::advance() {
     }
     mark_if_last();
     protocol_->write_ready(out_);
-    wrote = !out_.empty();
+    const bool wrote = !out_.empty();
     send();
-  } while (serving() && may_go_on(wrote));
+    goes_on = serving() && may_go_on(wrote);
+    if (goes_on && is_slice_over()) {
+      later();
+      break;
+    }
+  }
   settle();
 }
 
@@ -206,7 +210,8 @@ void Connection::mark_if_last() {
 }
 
 bool Connection::wants_bytes(const Load& load) const {
-  return !input_ended_ && !full(load) && (closing_ != Closing::kDraining || load.in_request);
+  return !input_ended_ && input_.empty() && !full(load) &&
+         (closing_ != Closing::kDraining || load.in_request);
 }
 
 void Connection::send() {
@@ -358,6 +363,9 @@ void Connection::close() {
 void Connection::on_ready(bool writable_again) {
   // Keep this object alive, because the calls below may close the connection.
   const std::shared_ptr<Connection> self = shared_from_this();
+  if (is_slice_over()) {
+    return later();
+  }
   if (writable_again && serving()) {
     advance();
   }

@@ -52,6 +52,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     virtual void on_tls_rejected(const Connection& connection, const std::string& why) = 0;
     /// Calls resume() soon, but not from within this call.
     virtual void resume_later(std::shared_ptr<Connection> connection) = 0;
+    /// Returns true if the connections have used up their time, so that other work must run first.
+    virtual bool is_slice_over() const = 0;
     /// Called when the connection has been closed. The connection never calls its owner again.
     virtual void closed(Connection& connection) = 0;
 
@@ -104,6 +106,9 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Returns true if few connections are left. A request must then not wait for an event. The
   /// client that causes the event may need one of them. Requires serving().
   bool is_crowded() const { return owner_->is_crowded(); }
+  /// Returns true if further work must wait for write_soon(). That may be so whenever the caller
+  /// is a service's callback. Protocol::write_ready() normally begins with time left.
+  bool is_slice_over() const { return owner_ != nullptr && owner_->is_slice_over(); }
   /// Returns the reason if the client is being refused. In that case the protocol may answer one
   /// short request.
   std::optional<Reason> refusal() const { return refusal_; }
@@ -195,8 +200,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   Closing closing_ = Closing::kNo;
   std::optional<Reason> refusal_;
 
-  /// Input that arrived while there was no room for more requests. Holds at most one read buffer
-  /// plus one TLS record.
+  /// Input that arrived while there was no room or time for more requests. Holds at most one read
+  /// buffer plus one TLS record.
   std::string input_;
   /// True if no more input is parsed, not even the rest of a partial request.
   bool input_ended_ = false;

@@ -154,9 +154,28 @@ void Server::resume() {
   resuming_.swap(to_resume_);
   ready_set_->read_clock();
   for (const std::shared_ptr<Connection>& connection : resuming_) {
-    connection->resume();
+    if (!is_slice_over()) {
+      connection->resume();
+      continue;
+    }
+    postponed_.push_back(connection);
+    if (postponed_.size() == 1) {
+      asio::post(loop_, lifetime_.guard([this] { resume_postponed(); }));
+    }
   }
   resuming_.clear();
+}
+
+void Server::resume_postponed() {
+  ready_set_->read_clock();
+  while (!postponed_.empty()) {
+    const std::shared_ptr<Connection> connection = std::move(postponed_.front());
+    postponed_.pop_front();
+    connection->resume();
+    if (!postponed_.empty() && is_slice_over()) {
+      return asio::post(loop_, lifetime_.guard([this] { resume_postponed(); }));
+    }
+  }
 }
 
 void Server::closed(Connection& connection) {
@@ -277,6 +296,7 @@ void Server::abandon() {
   close_timer_.cancel();
   // Destroy these connections now, because a protocol's destructor may use its server.
   to_resume_.clear();
+  postponed_.clear();
 }
 
 Result<Server::Sockets> Server::listen(asio::io_context& loop, const Endpoint& endpoint) {

@@ -4,8 +4,10 @@
 #include <array>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -24,6 +26,9 @@ namespace ticketd::serve {
 
 /// The base class of the front ends. A derived class creates the Protocol of each connection, and
 /// adds functions to open and start the server. Use only on the event loop's thread.
+///
+/// Connections work in slices of time. When a slice is over, the remaining ones queue up, and get
+/// one slice in each round of the event loop. Heartbeats and other clients pass in between.
 class Server : public Connection::Owner {
  public:
   /// Closes all connections immediately. Services must still answer their pending calls before the
@@ -110,6 +115,9 @@ class Server : public Connection::Owner {
   /// Maximum size of a read.
   static constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
 
+  /// Long enough for a full batch of tickets, so that only expensive requests are postponed.
+  static constexpr std::chrono::milliseconds kSlice{2};
+
   /// Creates the protocol of a new connection. The protocol may outlive the server until its
   /// pending calls have ended. Also called before start(), for clients that are turned away.
   std::unique_ptr<Protocol> make_protocol(Connection& connection) override = 0;
@@ -122,6 +130,9 @@ class Server : public Connection::Owner {
   Encryption* encryption() override { return encryption_; }
   void on_tls_rejected(const Connection& connection, const std::string& why) override;
   void resume_later(std::shared_ptr<Connection> connection) override;
+  bool is_slice_over() const override {
+    return Connection::Clock::now() - ready_set_->time() >= kSlice;
+  }
   void closed(Connection& connection) override;
 
   void start_accepting();
@@ -129,6 +140,7 @@ class Server : public Connection::Owner {
   void make_room();
   bool has_enough(const asio::ip::address& client);
   void resume();
+  void resume_postponed();
   void check_later();
   void check();
   void drain();
@@ -157,6 +169,9 @@ class Server : public Connection::Owner {
   Refusals refusals_;
   std::vector<std::shared_ptr<Connection>> to_resume_;
   std::vector<std::shared_ptr<Connection>> resuming_;
+  /// Connections whose slice was over before they were resumed. Unless this is empty, a call of
+  /// resume_postponed() is scheduled.
+  std::deque<std::shared_ptr<Connection>> postponed_;
 
   /// Schedules check(). Runs while there are connections.
   asio::steady_timer check_timer_;

@@ -71,8 +71,8 @@ void Tree::check_invariants() const {
 bool Tree::holds_nothing() const {
   return Service::holds_nothing() && sessions_.empty() && session_by_client_.empty() &&
          openings_.empty() && token_by_client_.empty() && unclaimed_.empty() && held_.empty() &&
-         watches_.clients() == 0 && queue_.empty() && queued_bytes_ == 0 && ending_.empty() &&
-         answered_.empty() && syncs_.empty();
+         watches_.clients() == 0 && watches_.paths() == 0 && queue_.empty() && queued_bytes_ == 0 &&
+         ending_.empty() && answered_.empty() && syncs_.empty();
 }
 
 // --- Starting and resuming sessions --------------------------------------------------------------
@@ -201,6 +201,7 @@ void Tree::heard(Client& client) {
 
 void Tree::leave(Client& client, bool ends_soon) {
   watches_.forget(client);
+  if (watches_.needs_sweep()) host_->wake();
   answered_.erase(client.number());
   held_.erase(client.number());
   if (const auto token = token_by_client_.extract(client.number())) {
@@ -350,12 +351,14 @@ void Tree::leader_changed() {
 // --- Time ----------------------------------------------------------------------------------------
 
 std::optional<raft::Time> Tree::next_deadline() const {
+  if (watches_.needs_sweep()) return host_->now();
   const std::optional<raft::Time> gathered = batch_delay_.until();
   if (!options_.serves && !(leads_ && has_records_)) return gathered;
   return services::earliest({gathered, next_tick_});
 }
 
 void Tree::tick(raft::Time now) {
+  watches_.sweep(options_.records_at_once);
   if (now < next_tick_) return;
   next_tick_ = now + kTick;
   outbox_->send();

@@ -1,5 +1,7 @@
 // Requests that only read, on a connection to the only member of a cluster.
+#include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tests/zookeeper/members.h"
@@ -52,6 +54,32 @@ struct One : testing::Members {
 };
 
 constexpr std::size_t kStatBytes = 68;
+
+TEST_CASE_FIXTURE(One, "thousands of watches are listed in steps, and freed after their client") {
+  constexpr std::size_t kWatches = 5'000;
+  const tree::Watches& watches = ports.at(1)->tree().watches();
+  {
+    Client watcher(*this, 1);
+    const auto list = [&](jute::Writer& out) {
+      out.i64(0);
+      out.count(0);
+      out.count(kWatches);
+      for (std::size_t i = 0; i < kWatches; ++i) out.text("/n" + std::to_string(i));
+      out.count(0);
+    };
+    REQUIRE(watcher.error_of(watcher.send_body(Op::kSetWatches, list)) == 0);
+    for (const auto& [word, lines] : {std::pair("wchp", 2 * kWatches), {"wchc", kWatches + 1}}) {
+      std::string text;
+      ports.at(1)->answer_word(word, [&](std::string answer) { text = std::move(answer); });
+      CHECK(text.empty());
+      REQUIRE(run_until([&] { return !text.empty(); }));
+      CHECK(static_cast<std::size_t>(std::ranges::count(text, '\n')) == lines);
+    }
+  }
+  REQUIRE(run_until([&] { return watches.size() == 0; }));
+  CHECK(watches.paths() > 0);
+  CHECK(run_until([&] { return watches.paths() == 0; }));
+}
 
 TEST_CASE_FIXTURE(One, "a request with an empty body is refused without closing the connection") {
   for (const Op op : {Op::kExists, Op::kGetData, Op::kGetChildren, Op::kGetChildren2, Op::kGetAcl,

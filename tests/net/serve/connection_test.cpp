@@ -5,12 +5,17 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <asio/io_context.hpp>
+#include <asio/post.hpp>
 #include <chrono>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "net/serve/listener.h"
@@ -23,14 +28,24 @@ namespace {
 using testing::Client;
 using testing::run_until;
 
+/// A request that uses up its slice of time.
+constexpr char kExpensive = '$';
+
 /// Each byte is a request, and is sent back as the answer.
 class Echo final : public Protocol {
  public:
-  Echo(Connection& connection, int& given_back, int& readings)
-      : connection_(connection), given_back_(given_back), readings_(readings) {}
+  Echo(Connection& connection, int& given_back, int& readings, int& expensive)
+      : connection_(connection),
+        given_back_(given_back),
+        readings_(readings),
+        expensive_(expensive) {}
 
   void take(std::string_view& input) override {
     connection_.note_request();
+    if (input.front() == kExpensive) {
+      ++expensive_;
+      while (!connection_.is_slice_over()) std::this_thread::yield();
+    }
     ready_ += input.front();
     input.remove_prefix(1);
   }
@@ -55,6 +70,7 @@ class Echo final : public Protocol {
   Connection& connection_;
   int& given_back_;
   int& readings_;
+  int& expensive_;
 };
 
 class EchoServer final : public Server {
@@ -65,12 +81,13 @@ class EchoServer final : public Server {
 
   int given_back = 0;
   int readings = 0;
+  int expensive = 0;
   /// The protocol of the newest connection.
   Echo* echo = nullptr;
 
  private:
   std::unique_ptr<Protocol> make_protocol(Connection& connection) override {
-    auto made = std::make_unique<Echo>(connection, given_back, readings);
+    auto made = std::make_unique<Echo>(connection, given_back, readings, expensive);
     echo = made.get();
     return made;
   }
@@ -178,6 +195,35 @@ TEST_CASE_FIXTURE(Fixture, "unsolicited events and answers are sent in the right
   CHECK(client.wait_for("x"));
   server->echo->push("3");
   CHECK(client.wait_for("12x3"));
+}
+
+TEST_CASE("other work runs between expensive requests, whether of many clients or of one") {
+  constexpr std::size_t kRequests = 24;
+  for (const std::size_t clients : {kRequests, std::size_t{1}}) {
+    CAPTURE(clients);
+    asio::io_context loop{1};
+    EchoServer server(loop, {.pipeline = 1});
+    server.start();
+    const std::string requests = std::string(kRequests / clients, kExpensive) + "x";
+    std::deque<Client> all;
+    while (all.size() < clients) all.emplace_back(loop, server.port());
+    REQUIRE(run_until(loop, [&] { return server.connections() == clients; }));
+    for (Client& client : all) client.send(requests);
+
+    int most_in_a_round = 0;
+    std::function<void()> other_work = [&] {
+      most_in_a_round = std::max(most_in_a_round, std::exchange(server.expensive, 0));
+      if (!std::ranges::all_of(all, [&](Client& each) { return each.received == requests; })) {
+        asio::post(loop, other_work);
+      }
+    };
+    other_work();
+    for (Client& client : all) CHECK(client.wait_for(requests));
+    // A slice each for new events, for resumed connections, and for postponed ones. A slice may
+    // end with the first request of a read, or with the request after it.
+    CHECK(most_in_a_round > 0);
+    CHECK(most_in_a_round <= 6);
+  }
 }
 
 TEST_CASE("a slow client is disconnected only if it stops reading") {

@@ -3,8 +3,11 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <optional>
 #include <set>
+#include <string>
 #include <tuple>
+#include <utility>
 
 #include "base/random.h"
 
@@ -110,6 +113,19 @@ TEST_CASE_FIXTURE(WatchFixture, "forget() removes all watches of a client") {
   CHECK(fire(Kind::kCreated, "/n") == Clients{&b});
 }
 
+TEST_CASE_FIXTURE(WatchFixture, "forgotten watches are freed in steps, and by new watches") {
+  for (int path = 0; path < 10; ++path) REQUIRE(watches.add(a, std::to_string(path), kDataWatch));
+  watches.forget(a);
+  CHECK(watches.paths() == 10);
+  watches.sweep(3);
+  CHECK(watches.paths() == 7);
+  REQUIRE(watches.add(b, "/n", kDataWatch));
+  CHECK(watches.paths() == 6);
+  watches.sweep(100);
+  CHECK(watches.paths() == 1);
+  CHECK_FALSE(watches.needs_sweep());
+}
+
 /// Returns true if the event fires a watch of this kind on `path`.
 bool fires(const Event& event, const std::string& path, std::uint8_t kind) {
   const bool is_of_children = event.kind == Kind::kChildrenChanged;
@@ -153,6 +169,15 @@ TEST_CASE_FIXTURE(WatchFixture, "random watches and events notify the same clien
       REQUIRE(watches.fire(event) == Clients(told.begin(), told.end()));
     }
     REQUIRE(watches.size() == all.size());
+    if (random.chance(1, 8)) watches.sweep(1);
+    std::set<std::pair<const Client*, std::string>> expected, seen;
+    for (const auto& [watcher, watched, how] : all) expected.emplace(watcher, watched);
+    for (std::optional<std::string> from = ""; from;) {
+      from = watches.visit(*from, 1, [&](const std::string& watched, const Client& watcher) {
+        REQUIRE(seen.emplace(&watcher, watched).second);
+      });
+    }
+    REQUIRE(seen == expected);
     watches.check_invariants();
   }
 }

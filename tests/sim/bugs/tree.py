@@ -93,13 +93,14 @@ BUGS = (
     Bug("removal-uncounts-recursive-watch-of-another",
         "removing any kind of watch lowers the count of recursive ones", (
             Edit("services/tree/watches.cpp",
-                 "recursive_ -= count(removed & kRecursiveWatch);",
-                 "recursive_ -= count(kinds & kRecursiveWatch);"),),
+                 "  if (watcher.kinds == 0) erase(own, watcher.place);",
+                 "  recursive_ -= count(kinds & ~watcher.kinds & kRecursiveWatch);\n"
+                 "  if (watcher.kinds == 0) erase(own, watcher.place);"),),
         test="test_tree"),
     Bug("recursive-watches-taken-for-a-flag",
         "a client that leaves with a recursive watch turns off those of all others", (
-            Edit("services/tree/watches.cpp", "recursive_ -= count(kinds & kRecursiveWatch);",
-                 "if ((kinds & kRecursiveWatch) != 0) recursive_ = 0;"),), test=ISOLATION_TEST),
+            Edit("services/tree/watches.cpp", "recursive_ -= own.recursive;",
+                 "if (own.recursive != 0) recursive_ = 0;"),), test=ISOLATION_TEST),
     Bug("recovery-skips-a-session", "the session that does not fit into an entry lives on", (
         Edit("services/tree/state_machine.cpp", "kOperationsPerEntry) write();",
              "kOperationsPerEntry) { write(); continue; }"),), test="test_tree"),
