@@ -11,6 +11,7 @@ Time Node::State::next_deadline() const {
   }
   Time next = std::min(leading->heartbeat_due, majority_heard_at() + timeout_max());
   next = std::min(next, leading->disk_lag.deadline(options).value_or(next));
+  next = std::min(next, leading->reads.due().value_or(next));
   if (leading->transfer) {
     next = std::min(next, leading->transfer->gives_up_at);
   }
@@ -48,6 +49,7 @@ void Node::State::tick_leader() {
     record_transfer(decision::Transferred::Step::kTimedOut, leading->transfer->target);
     leading->transfer.reset();
   }
+  begin_read_round();
   if (now >= leading->heartbeat_due) {
     leading->heartbeat_due = now + options.heartbeat_interval;
     broadcast_heartbeat();

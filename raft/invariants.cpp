@@ -52,7 +52,7 @@ void Node::State::check_leader() const {
   ENSURE(leading->first_index <= log.compacted().index ||
          log.matches(leading->first_index, current_term()));
   ENSURE_EQ(leading->self_votes, configuration().is_voter(self()));
-  ENSURE_LE(leading->reads.size(), options.max_pending_reads);
+  ENSURE_LE(leading->reads.waiting.size(), options.max_pending_reads);
   ENSURE_EQ(leading->uncommitted_bytes, log.bytes_between(commit_index(), log.last_index()));
   ENSURE(!reception.file);
   std::size_t voters = leading->self_votes ? 1 : 0;

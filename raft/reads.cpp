@@ -1,5 +1,5 @@
 // ReadIndex (thesis 6.4).
-#include <utility>
+#include <optional>
 
 #include "base/check.h"
 #include "raft/state.h"
@@ -15,22 +15,22 @@ Answer<ReadId> Node::State::read() {
   if (commit_index() < leading->first_index) {
     return Refusal::kNotReady;
   }
-  if (leading->reads.size() >= options.max_pending_reads) {
+  if (leading->reads.waiting.size() >= options.max_pending_reads) {
     return Refusal::kBusy;
   }
   ++last_read;
-  leading->reads.waiting.push_back({last_read, commit_index()});
+  leading->reads.waiting.push_back({last_read, commit_index(), leading->reads.round + 1});
   return last_read;
 }
 
-/// Called from take_ready(), so that reads that arrived together share a round.
+/// Called from take_ready() and tick(), so that reads that arrived together share a round.
 void Node::State::begin_read_round() {
   ReadRounds& reads = leading->reads;
-  if (!reads.in_round.empty() || reads.waiting.empty()) {
+  if (const std::optional<Time> due = reads.due(); !due || now < *due) {
     return;
   }
   ++reads.round;
-  std::swap(reads.in_round, reads.waiting);
+  reads.began_at = now;
   for (Progress& follower : leading->followers) {
     if (follower.voter) {
       send_heartbeat(follower);
@@ -43,20 +43,15 @@ void Node::State::confirm_read_round() {
   ReadRounds& reads = leading->reads;
   const std::uint64_t answered =
       reached_by_majority(reads.round, [](const Progress& follower) { return follower.round; });
-  if (reads.in_round.empty() || answered < reads.round) {
-    return;
+  for (; !reads.waiting.empty() && reads.waiting.front().round <= answered;
+       reads.waiting.pop_front()) {
+    read_answers.push_back({reads.waiting.front().id, reads.waiting.front().index});
   }
-  for (const ReadRounds::Waiting& waiting : reads.in_round) {
-    read_answers.push_back({waiting.id, waiting.index});
-  }
-  reads.in_round.clear();
 }
 
 void Node::State::fail_reads() {
-  for (const auto* queue : {&leading->reads.in_round, &leading->reads.waiting}) {
-    for (const ReadRounds::Waiting& waiting : *queue) {
-      read_answers.push_back({waiting.id, std::nullopt});
-    }
+  for (const ReadRounds::Waiting& waiting : leading->reads.waiting) {
+    read_answers.push_back({waiting.id, std::nullopt});
   }
 }
 

@@ -25,20 +25,28 @@ namespace ticketd::raft {
 /// A learner is promoted once it lacks at most this many entries, besides those on their way.
 inline constexpr std::uint64_t kPromotionLag = 64;
 
-/// Linearizable reads in one leader's term (thesis 6.4). Only one round of heartbeats is under way
-/// at a time. A read that arrives during a round waits for the next one, because the responses only
-/// prove that this node still led when the round began.
+/// Linearizable reads in one leader's term (thesis 6.4). A read needs a round of heartbeats that
+/// began after it, because the responses only prove that this node still led when the round began.
+/// Rounds overlap, so that a read waits for one round trip, and not for the rest of another one
+/// too.
 struct ReadRounds {
   struct Waiting {
     ReadId id;
-    Index index;  // the commit index when the read arrived
+    Index index;          // the commit index when the read arrived
+    std::uint64_t round;  // the first round after that
   };
+  /// The time between overlapping rounds. Near members answer sooner, so their reads share rounds.
+  static constexpr Micros kSpacing = 500;
 
   std::uint64_t round = 0;  // the newest round that has begun
-  std::vector<Waiting> in_round;
-  std::vector<Waiting> waiting;
+  Time began_at;
+  std::deque<Waiting> waiting;
 
-  std::size_t size() const { return in_round.size() + waiting.size(); }
+  /// Returns the time for the next round, or nullopt if no read needs one.
+  std::optional<Time> due() const {
+    if (waiting.empty() || waiting.back().round <= round) return std::nullopt;
+    return waiting.front().round > round ? began_at : began_at + kSpacing;
+  }
 };
 
 /// A leadership transfer that is under way (thesis 3.10).

@@ -64,7 +64,7 @@ TEST_CASE("a late heartbeat response does not confirm a newer heartbeat round") 
   CHECK(stage.reads.size() == 2);
 }
 
-TEST_CASE("reads that arrive during a heartbeat round wait, and then share the next round") {
+TEST_CASE("reads that arrive early in a heartbeat round wait, and then share the next round") {
   Stage stage = leader_of_five();
   read(stage);
   read(stage);
@@ -83,6 +83,25 @@ TEST_CASE("reads that arrive during a heartbeat round wait, and then share the n
   answer(stage, 2, second);
   answer(stage, 3, second);
   CHECK(stage.reads.size() == 5);
+}
+
+TEST_CASE("rounds to far members overlap, and each confirms only the reads that came before it") {
+  Stage stage = leader_of_five();
+  std::vector<std::uint64_t> rounds;
+  for (int i = 0; i < 4; ++i) {
+    read(stage);
+    stage.carry_out();
+    stage.pass(500);  // a timer begins the round
+    rounds.push_back(stage.take_one<HeartbeatRequest>(2).round);
+  }
+  answer(stage, 2, rounds[3]);
+  CHECK(stage.reads.empty());
+  answer(stage, 3, rounds[0]);
+  CHECK(stage.reads.size() == 1);
+  answer(stage, 4, rounds[2]);
+  CHECK(stage.reads.size() == 3);
+  answer(stage, 3, rounds[3]);
+  CHECK(stage.reads.size() == 4);
 }
 
 TEST_CASE("if a heartbeat round is lost, the leader repeats it with the next heartbeat") {

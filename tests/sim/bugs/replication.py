@@ -94,10 +94,13 @@ BUGS = (
              "                        .installed = true},\n       snapshot_id.index);",
              "                        .installed = true});"),), test="test_raft"),
     Bug("read-without-a-round", "a leader answers reads without checking that it still leads", (
-        Edit("raft/reads.cpp", "  if (reads.in_round.empty() || answered < reads.round) {",
-             "  if (reads.in_round.empty() || (answered < reads.round && false)) {"),),
+        Edit("raft/reads.cpp", ".round <= answered;", ".round <= answered + reads.round;"),),
         mix(TRUNCATIONS),
         harness=("--nemesis", "partition-leader", "--workload", "sequences")),
+    Bug("older-round-confirms-a-read", "a round also confirms the reads that came after it", (
+        Edit("raft/reads.cpp", "reads.waiting.front().round <= answered;",
+             "(reads.waiting.front().round <= answered || !read_answers.empty());"),),
+        test="test_raft"),
     Bug("read-before-own-commit",
         "a new leader answers reads before it has committed an entry of its term", (
         Edit("raft/reads.cpp",
