@@ -1,4 +1,7 @@
 // series check: compares registers with the application's list.
+#include <optional>
+#include <ranges>
+
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "cli/console.h"
@@ -55,11 +58,16 @@ class SeriesCheck {
     if (!list) return list.error();
     SkippedLines skipped(list->skipped);
     std::uint64_t done = 0;
-    for (Progress progress; const auto& [name, of_series] : list->series) {
-      const Status compared = compare(name, of_series, skipped);
-      if (!compared) return Error{"the check is incomplete: " + compared.error().message};
-      progress.show("compared", ++done, list->series.size(), "series");
-    }
+    std::optional<Progress> progress(std::in_place);
+    const auto names = std::views::keys(list->series);
+    const Status compared = client_.show_each(
+        {names.begin(), names.end()}, rules_.period, [&](const series::Outcome& shown) {
+          Status one = compare(shown, list->series.at(shown.series.front().name), skipped);
+          if (one) progress->show("compared", ++done, list->series.size(), "series");
+          return one;
+        });
+    progress.reset();  // clears its line
+    if (!compared) return Error{"the check is incomplete: " + compared.error().message};
     note_unlisted(*list);
     skipped.print();
     if (has_differences() && list->may_be_old_export) print_note(kAdviceForOldExport);
@@ -76,16 +84,15 @@ class SeriesCheck {
   const JsonReport& json() const { return json_; }
 
  private:
-  Status compare(const std::string& name, const SeriesList& list, SkippedLines& skipped) {
-    const Result<series::Outcome> shown = client_.show(name);
-    if (!shown) return shown.error();
-    if (list.bad_details && uses_details(*shown)) return *list.bad_details;
+  Status compare(const series::Outcome& shown, const SeriesList& list, SkippedLines& skipped) {
+    const std::string& name = shown.series.front().name;
+    if (list.bad_details && uses_details(shown)) return *list.bad_details;
     const series::Numbering& numbering = rules_.numberings.at(name);
     const std::string prefix = rules_.is_for_all ? escaped(name) + ": " : "";
-    if (began_s_ == 0) began_s_ = shown->now_s;
+    if (began_s_ == 0) began_s_ = shown.now_s;
     std::set<std::string> late;
     const auto report = [&](const Difference& found) {
-      if (is_late_cancellation(found, *shown)) {
+      if (is_late_cancellation(found, shown)) {
         late.insert(found.document->text);
         return;
       }
@@ -97,7 +104,7 @@ class SeriesCheck {
     };
     RegisterComparison comparison(list.documents, numbering, report);
     MissingImports imports;
-    Status read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
+    Status read = client_.for_register(shown, rules_.period, [&](const auto& page) {
       now_s_ = page.now_s;
       for (const series::Document& document : page.documents) {
         imports.observe(document, comparison.add(document));
@@ -111,7 +118,7 @@ class SeriesCheck {
     if (imports.exist()) {
       // Keeping the unlisted imports of the first pass could take the memory of a whole register.
       RegisterComparison again(list.documents, numbering, [](const Difference&) {});
-      read = client_.for_register(*shown, rules_.period, [&](const auto& page) {
+      read = client_.for_register(shown, rules_.period, [&](const auto& page) {
         for (const series::Document& document : page.documents) {
           if (imports.include(document, again.add(document)))
             report({Difference::Kind::kMissingImport, nullptr, &document});

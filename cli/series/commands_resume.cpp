@@ -120,11 +120,10 @@ class Insertion {
     });
   }
 
-  Result<Survey> fetch(const std::string& name, const SeriesList& list) {
-    Result<series::Outcome> shown = replacement_ ? replacement_->fresh : client_.show(name);
-    if (!shown) return shown.error();
-    if (list.bad_details && uses_details(*shown)) return *list.bad_details;
-    Survey survey{list, *std::move(shown)};
+  Result<Survey> fetch(const std::string& name, series::Outcome shown) {
+    const SeriesList& list = list_.series.at(name);
+    if (list.bad_details && uses_details(shown)) return *list.bad_details;
+    Survey survey{list, std::move(shown)};
     const auto scan = [&](const auto& on_line) { return client_.for_lines(survey.shown, on_line); };
     const auto observe = [&](const Difference& found) {
       if (command_.json) json_.add_difference(name, found, survey.numbering);
@@ -141,36 +140,48 @@ class Insertion {
   }
 
   Status plan_all() {
-    const std::size_t named_max = command_.json ? SIZE_MAX : kNamedMax;
     Progress progress;
     Status verdict;
-    for (const auto& [name, list] : list_.series) {
-      Result<Survey> survey = fetch(name, list);
-      if (!survey) return Error{prefix(name) + survey.error().message};
-      Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
-      const bool is_behind = !is_import_ && add_unreached(*survey, plan);
-      if (command_.json) json_.add_plan(*survey, plan);
-      if (plan.contradiction_count > 0) {
-        std::string text =
-            "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
-        for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
-          text += "\n  " + each.text;
-        if (is_import_)
-          text +=
-              command_.list.titles.empty() ? std::string_view(list_.advice) : kAdviceForMixedSeries;
-        if (is_behind) text += kAdviceForAwaited;
-        if (verdict) verdict = Error{prefix(name) + text};
-        if (command_.json) continue;
-        break;
-      }
-      for (const std::string& note : notes_about(*survey, plan)) print_note(prefix(name) + note);
-      doubt_plan(*survey, plan);
-      added_ += plan.documents;
-      plans_.emplace_back(*std::move(survey), std::move(plan));
-      progress.show("compared", plans_.size(), summaries_.size(), "series");
-    }
+    const auto plan_next = [&](series::Outcome shown) {
+      Status planned = plan_one(std::move(shown), verdict);
+      if (planned) progress.show("compared", plans_.size(), summaries_.size(), "series");
+      return planned;
+    };
+    const auto names = std::views::keys(list_.series);
+    const Status planned = replacement_ && !names.empty()
+                               ? plan_next(replacement_->fresh)
+                               : client_.show_each({names.begin(), names.end()}, "", plan_next);
+    if (!planned) return planned;
     if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
+  }
+
+  /// JSON shows the contradictions of all series. The first one then goes into `verdict`.
+  Status plan_one(series::Outcome shown, Status& verdict) {
+    const std::size_t named_max = command_.json ? SIZE_MAX : kNamedMax;
+    const std::string name = shown.series.front().name;
+    Result<Survey> survey = fetch(name, std::move(shown));
+    if (!survey) return Error{prefix(name) + survey.error().message};
+    Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
+    const bool is_behind = !is_import_ && add_unreached(*survey, plan);
+    if (command_.json) json_.add_plan(*survey, plan);
+    if (plan.contradiction_count > 0) {
+      std::string text =
+          "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
+      for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
+        text += "\n  " + each.text;
+      if (is_import_)
+        text +=
+            command_.list.titles.empty() ? std::string_view(list_.advice) : kAdviceForMixedSeries;
+      if (is_behind) text += kAdviceForAwaited;
+      if (verdict) verdict = Error{prefix(name) + text};
+      return command_.json ? Status() : verdict;
+    }
+    for (const std::string& note : notes_about(*survey, plan)) print_note(prefix(name) + note);
+    doubt_plan(*survey, plan);
+    added_ += plan.documents;
+    plans_.emplace_back(*std::move(survey), std::move(plan));
+    return {};
   }
 
   /// Returns true if the plan's only fault is that it ends before another cluster's numbers.

@@ -57,12 +57,14 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
   if (!summaries) return fail(summaries.error());
   Json all = Json::array();
   std::string text;
-  for (const series::Summary& summary : *summaries) {
+  std::vector<std::string> limited;
+  for (const series::Summary& each : *summaries) {
+    if (each.definition.max != series::kNumberMax) limited.push_back(each.name);
+  }
+  const Status read = client.show_each(limited, std::nullopt, [&](const series::Outcome& shown) {
+    const series::Summary& summary = shown.series.front();
     const series::Definition& definition = summary.definition;
-    if (definition.max == series::kNumberMax) continue;
-    const Result<series::Outcome> shown = client.show(summary.name);
-    if (!shown) return fail(shown.error());
-    for (const series::Period& period : shown->periods) {
+    for (const series::Period& period : shown.periods) {
       if (period.closed || !is_nearly_full(definition, period.last)) continue;
       Json json = json_for(period);
       json.add("series", summary.name);
@@ -71,7 +73,9 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
       text += escaped(summary.name) + ": last " + period.last_text + ", max " +
               std::to_string(definition.max) + "\n";
     }
-  }
+    return Status();
+  });
+  if (!read) return fail(read.error());
   if (command.json) return print_json({{"periods", all}});
   const int printed = print(text);
   if (!text.empty())

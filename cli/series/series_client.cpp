@@ -25,6 +25,13 @@ static_assert((kReferencesMax + 2) * (series::kTextBytesMax + 16) < net::kUsualR
 /// Maximum number of requests in flight.
 constexpr std::size_t kRequestsAhead = 64;
 
+/// Maximum number of lines that are requested ahead for several series.
+constexpr std::uint64_t kLinesAhead = 16 * series::kPageMax;
+
+std::uint64_t lines_in(const series::Period& period) {
+  return period.counts.issued + period.counts.voids + period.counts.lost + period.contents.gaps;
+}
+
 /// Tells the user what to do if the outcome of the change is unknown.
 std::string advice_for(const series::Request& change) {
   if (describe(change).effect == services::Effect::kIdempotent) return "Run the same command again";
@@ -96,6 +103,46 @@ Result<series::Outcome> SeriesClient::show(const std::string& name) {
   return all;
 }
 
+Status SeriesClient::show_each(const std::vector<std::string>& names,
+                               const std::optional<std::string>& register_of,
+                               const OnShown& on_shown) {
+  for (std::span rest(names); !rest.empty();) {
+    const auto batch = rest.first(std::min(kRequestsAhead, rest.size()));
+    rest = rest.subspan(batch.size());
+    for (const std::string& name : batch) rpc_.send_ahead(call_for(series::Show{name}));
+    std::vector<series::Outcome> all;
+    for (const std::string& name : batch) {
+      Result<series::Outcome> shown = show(name);
+      if (!shown) return shown.error();
+      all.push_back(*std::move(shown));
+    }
+    for (std::size_t i = 0, requested = 0; i < all.size(); ++i) {
+      if (register_of && i >= requested) {
+        requested = i + request_registers(std::span(all).subspan(i), *register_of);
+      }
+      if (Status used = on_shown(std::move(all[i])); !used) return used;
+    }
+  }
+  return {};
+}
+
+/// Requests the first page of each period ahead. Returns the number of series that have fit.
+std::size_t SeriesClient::request_registers(std::span<const series::Outcome> shown,
+                                            const std::string& period) {
+  std::size_t count = 0, requests = 0;
+  std::uint64_t lines = 0;
+  for (const series::Outcome& one : shown) {
+    for (const series::Period& each : one.periods) {
+      if (!period.empty() && each.label != period) continue;
+      lines += std::min<std::uint64_t>(lines_in(each), series::kPageMax);
+      if (++requests > kRequestsAhead || lines > kLinesAhead) return count;
+      rpc_.send_ahead(call_for(series::Numbers{one.series.front().name, each.label}));
+    }
+    ++count;
+  }
+  return count;
+}
+
 Status SeriesClient::change(const series::Request& request) {
   const Result<series::Outcome> outcome = ask(request);
   return outcome ? Status() : outcome.error();
@@ -146,7 +193,7 @@ Status SeriesClient::for_register(const series::Outcome& shown, const std::strin
   for (const series::Period& each : shown.periods) {
     if (!period.empty() && each.label != period) continue;
     labels.push_back(each.label);
-    all += each.counts.issued + each.counts.voids + each.counts.lost + each.contents.gaps;
+    all += lines_in(each);
     ends.push_back(all);
   }
   // Ask for an unknown period too, so that the leader says if the series has no periods.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@ namespace ticketd::cli {
 class SeriesClient {
  public:
   using OnPage = std::function<Status(const series::Outcome& page)>;
+  using OnShown = std::function<Status(series::Outcome shown)>;
   using OnDocument = std::function<void(const series::Document&)>;
 
   SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
@@ -34,6 +36,10 @@ class SeriesClient {
   Status change_all(const std::vector<series::Request>& requests);
   /// Returns the series with all its periods.
   Result<series::Outcome> show(const std::string& name);
+  /// Like show() for each name, but many series share a round trip. If `on_shown` always calls
+  /// for_register(), pass its period as `register_of`, so that small registers share one too.
+  Status show_each(const std::vector<std::string>& names,
+                   const std::optional<std::string>& register_of, const OnShown& on_shown);
   Status for_all_series(const OnPage& on_page);
   /// Returns the named series, or all series if the name is empty.
   Result<std::vector<series::Summary>> summaries(const std::string& name);
@@ -58,6 +64,7 @@ class SeriesClient {
  private:
   net::ServiceCall call_for(const series::Request& request) const;
   series::Answer attempt(const series::Request& request);
+  std::size_t request_registers(std::span<const series::Outcome> shown, const std::string& period);
 
   RpcClient& rpc_;
   const std::vector<std::string> contacts_;

@@ -174,6 +174,7 @@ class OneConnection final : public serve::Connection::Owner {
   void resume_later(std::shared_ptr<serve::Connection> later) override {
     asio::post(loop_, [later] { later->resume(); });
   }
+  bool is_slice_over() const override { return false; }
   void closed(serve::Connection&) override { was_closed = true; }
 
   bool was_closed = false;

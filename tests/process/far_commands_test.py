@@ -10,6 +10,7 @@ import time
 
 from support.faulty_proxy import Fault, error_for, read_frame
 from support.harness import ProcessTest, main
+from support.http_client import curl
 from support.node import ticketd
 
 QUIET_S = 0.02
@@ -126,6 +127,22 @@ class FarCommands(ProcessTest):
         register = self.node.ticketd("series", "list", "s").out
         self.assertEqual(100, register.count("canceled"))
         self.assertEqual(register, self.far("series", "list", "s", faults=(cut,), connections=2))
+
+    def test_small_series_share_round_trips(self):
+        lines = ["series,reference,number\n"]
+        for tenant in range(100):
+            url = f"{self.node.url}series/t{tenant}"
+            curl("-X", "PUT", "-d", "format={period}-{number}&max=1", url)
+            for period in "ab":
+                number = curl("-X", "PUT", f"{url}/refs/r{period}?period={period}").text
+                lines.append(f"t{tenant},r{period},{number}\n")
+        self.file.write_text("".join(lines))
+        for *words, expected in (("check", "--all", self.file, "in the register: 200\n"),
+                                 ("resume", "--all", self.file, "--dry-run", "t99: last number"),
+                                 ("list", "--nearly-full", "t99: last b-1")):
+            self.assertIn(expected, self.far("series", *words))
+            self.assertLess(len(self.link.round_trips), 25, words)
+        self.far("series", "check", "--all", self.file, faults=(cut, busy, cut), connections=3)
 
 
 if __name__ == "__main__":
