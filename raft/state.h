@@ -27,7 +27,7 @@ inline constexpr std::uint64_t kPromotionLag = 64;
 
 /// Linearizable reads in one leader's term (thesis 6.4). A read needs a round of heartbeats that
 /// began after it, because the responses only prove that this node still led when the round began.
-/// Rounds overlap, so that a read waits for one round trip, and not for the rest of another one
+/// Rounds overlap, so that a read waits for only one round trip.
 /// too.
 struct ReadRounds {
   struct Waiting {

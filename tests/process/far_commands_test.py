@@ -138,7 +138,7 @@ class FarCommands(ProcessTest):
                 lines.append(f"t{tenant},r{period},{number}\n")
         self.file.write_text("".join(lines))
         for *words, expected in (("check", "--all", self.file, "in the register: 200\n"),
-                                 ("resume", "--all", self.file, "--dry-run", "t99: last number"),
+                                 ("resume", "--all", self.file, "--dry-run", "from the list: 0"),
                                  ("list", "--nearly-full", "t99: last b-1")):
             self.assertIn(expected, self.far("series", *words))
             self.assertLess(len(self.link.round_trips), 25, words)
