@@ -4,6 +4,6 @@ ticketd_library(socket_file
   LINKS base)
 
 ticketd_library(serve
-  SOURCES connection.cpp listener.cpp ready_set.cpp secure_socket.cpp server.cpp
-          slow_requests.cpp socket.cpp
+  SOURCES connection.cpp connection_timeouts.cpp listener.cpp ready_set.cpp secure_socket.cpp
+          server.cpp slow_requests.cpp socket.cpp
   LINKS base metrics socket_file tls Asio::Asio)

@@ -20,7 +20,7 @@ BUGS = (
             Edit("net/serve/connection.cpp", "  idle_since_.reset();\n  request_began_.reset();",
                  "  idle_since_.reset();"),), test=TIMEOUTS_TEST),
     Bug("busy-client-need-not-authenticate", "a partial request suspends the time to log in", (
-        Edit("net/serve/connection.cpp", "} else if (!full_since && protocol_",
+        Edit("net/serve/connection_timeouts.cpp", "} else if (!full_since && protocol_",
              "} else if (!request_began_ && !full_since && protocol_"),), test=TIMEOUTS_TEST),
     Bug("slow-reader-taken-for-stalled", "only an empty send buffer counts as progress", (
         Edit("net/serve/socket.cpp", "  full_since_ = now;\n", ""),), test=TIMEOUTS_TEST),

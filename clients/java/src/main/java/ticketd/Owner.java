@@ -30,7 +30,9 @@ final class Owner {
   final Cluster cluster;
   final String name;
   final long ttl;
-  private final String id = ProcessHandle.current().pid() + ":" + UUID.randomUUID();
+  /** Takes the host from the environment, because InetAddress.getLocalHost() may wait for DNS. */
+  private final String id = System.getenv().getOrDefault("HOSTNAME", "java") + ":"
+      + ProcessHandle.current().pid() + ":" + UUID.randomUUID();
   private final long deadline;
   private final AtomicLong polls = new AtomicLong();
   /** The owner has given up, or has released the lock. */
