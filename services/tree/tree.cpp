@@ -71,8 +71,8 @@ void Tree::check_invariants() const {
 bool Tree::holds_nothing() const {
   return Service::holds_nothing() && sessions_.empty() && session_by_client_.empty() &&
          openings_.empty() && token_by_client_.empty() && unclaimed_.empty() && held_.empty() &&
-         watches_.clients() == 0 && watches_.paths() == 0 && queue_.empty() && queued_bytes_ == 0 &&
-         ending_.empty() && answered_.empty() && syncs_.empty();
+         watches_.holds_nothing() && queue_.empty() && queued_bytes_ == 0 && ending_.empty() &&
+         answered_.empty() && syncs_.empty();
 }
 
 // --- Starting and resuming sessions --------------------------------------------------------------

@@ -63,6 +63,10 @@ class Watches {
                                    const See& see) const;
   /// For tests: aborts unless both indexes agree, and all totals equal a recount.
   void check_invariants() const;
+  bool holds_nothing() const {
+    return by_path_.empty() && by_client_.empty() && forgotten_.empty() && size_ == 0 &&
+           recursive_ == 0;
+  }
 
  private:
   struct Own;

@@ -33,8 +33,6 @@ EXEMPT = {
     "services/tree/listings.h:notifying_": "the depth of a call",
     "services/tree/listings.h:used_": "a cache",
     "services/tree/tree.h:heard_before_leaving_": "expires",
-    "services/tree/watches.h:recursive_": "recounted by check_invariants()",
-    "services/tree/watches.h:size_": "recounted by check_invariants()",
 }
 
 
