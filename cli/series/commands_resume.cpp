@@ -148,9 +148,9 @@ class Insertion {
       return planned;
     };
     const auto names = std::views::keys(list_.series);
-    const Status planned = replacement_ && !names.empty()
-                               ? plan_next(replacement_->fresh)
-                               : client_.show_each({names.begin(), names.end()}, "", plan_next);
+    Status planned = replacement_ && !names.empty()
+                         ? plan_next(replacement_->fresh)
+                         : client_.show_each({names.begin(), names.end()}, "", plan_next);
     if (!planned) return planned;
     if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
