@@ -130,8 +130,7 @@ final class Owner {
       send(0, false, grant);
       return grant.get();
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof TicketdException failure) throw failure.with("");
-      throw new IllegalStateException(e.getCause());
+      throw TicketdException.causeOf(e);
     } finally {
       grant.cancel(false);
     }

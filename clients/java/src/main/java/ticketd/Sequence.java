@@ -2,6 +2,9 @@ package ticketd;
 
 import static ticketd.Request.require;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import ticketd.Cluster.Refusal;
 
@@ -61,11 +64,11 @@ public final class Sequence {
    * cache, its ids are larger than all that any process got before the call.
    */
   private static final class Group {
-    /** Its first holder sends the request. If that one is interrupted, the next sends it again. */
-    final ReentrantLock turn = new ReentrantLock(true);
+    /** Wakes all callers at once. A lock or a latch would wake them one after the other. */
+    final CompletableFuture<Long> first = new CompletableFuture<>();
+    final CompletableFuture<Void> allLeft = new CompletableFuture<>();
+    final AtomicInteger waiting = new AtomicInteger();
     int count;
-    long first;
-    TicketdException failure;
   }
 
   private static final int MAX_COUNT = 1_000_000;
@@ -78,8 +81,8 @@ public final class Sequence {
   /** Is held while a request is under way, and guards the next two. All ids are unsigned. */
   private final ReentrantLock sending = new ReentrantLock(true);
   private long highest;
-  /** The last group that got its ids. Its callers never wait for {@link #sending} again. */
-  private Group served = new Group();
+  /** Completes when the callers of the last request have left. */
+  private CompletableFuture<Void> lastLeft = CompletableFuture.completedFuture(null);
 
   // The monitor guards these. The spare ids come after the cached ones, and fill a whole cache.
   private final Object monitor = new Object();
@@ -136,40 +139,51 @@ public final class Sequence {
       group = unsent = unsent.count + count > MAX_COUNT ? new Group() : unsent;
       offset = group.count;
       group.count += count;
+      group.waiting.incrementAndGet();
     }
-    group.turn.lockInterruptibly();
     try {
-      if (group.first == 0 && group.failure == null) serve(group);
-      if (group.failure != null) throw group.failure.with("");
-      return group.first + offset;
+      if (offset == 0) serveOrHandOver(group);
+      return group.first.get() + offset;
+    } catch (ExecutionException e) {
+      throw TicketdException.causeOf(e);
     } finally {
-      group.turn.unlock();
+      if (group.waiting.decrementAndGet() == 0) group.allLeft.complete(null);
+    }
+  }
+
+  /** The group's first caller sends its request. The others must not depend on its patience. */
+  private void serveOrHandOver(Group group) throws InterruptedException {
+    try {
+      serve(group);
+    } catch (InterruptedException e) {
+      Background.run(() -> serve(group));
+      throw e;
     }
   }
 
   private void serve(Group group) throws InterruptedException {
     sending.lockInterruptibly();
     try {
-      // Queue up behind the last group's callers. Those that call again then share this request,
-      // instead of missing it by microseconds.
-      served.turn.lockInterruptibly();
-      served.turn.unlock();
+      // If the last callers call again, they share this request instead of just missing it.
+      lastLeft.get();
       synchronized (monitor) {
         unsent = unsent == group ? new Group() : unsent;
       }
-      group.first = takeCached(group.count);
-      if (group.first == 0) {
+      if (group.waiting.get() == 0) return;
+      long first = takeCached(group.count);
+      if (first == 0) {
         int count = Math.min(group.count + cacheSize, MAX_COUNT);
-        group.first = fetch(count);
+        first = fetch(count);
         synchronized (monitor) { // Older ids would now be out of order.
-          cachedFirst = group.first + group.count;
+          cachedFirst = first + group.count;
           cachedCount = count - group.count;
           spareFirst = 0;
         }
       }
-      served = group;
-    } catch (TicketdException e) {
-      group.failure = e;
+      lastLeft = group.allLeft;
+      group.first.complete(first);
+    } catch (TicketdException | ExecutionException | RuntimeException | Error e) {
+      group.first.completeExceptionally(e);
     } finally {
       sending.unlock();
     }

@@ -2,6 +2,7 @@ package ticketd;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 
 /** A call has failed: it is a {@link Cluster.Refusal} or a {@link Cluster.Unavailable}. */
 public abstract class TicketdException extends IOException {
@@ -43,6 +44,12 @@ public abstract class TicketdException extends IOException {
   boolean isDecision() {
     return status == 409 || status == 410 || status == 422
         || (status == 400 || status == 404 || status == 413) && !is("") && !is("no-route");
+  }
+
+  /** Returns the failure of another thread, or throws if that was a bug. */
+  static TicketdException causeOf(ExecutionException e) {
+    if (e.getCause() instanceof TicketdException failure) return failure.with("");
+    throw new IllegalStateException(e.getCause());
   }
 
   /** Returns a copy with the caller's own stack trace, and with a note after the message. */
