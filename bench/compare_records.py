@@ -60,7 +60,7 @@ def without_records(cluster: Cluster, load: Load, *limit: Any) -> Any:
 
 def is_wanted(given: argparse.Namespace, label: str, lacking: str) -> bool:
     words = [word for word in given.only.lower().split(",") if word]
-    if given.locks or given.redis_benchmark or (
+    if given.locks or given.databases or given.redis_benchmark or (
             words and not any(word in label.lower() for word in words)):
         return False
     if lacking:

@@ -23,9 +23,13 @@ class Redis(Server):
 
     def start(self) -> None:
         [self.port] = free_ports(1)
-        self.processes.start("redis", ["redis-server", *self.port_options(), "--bind", HOST,
-                                       "--dir", self.directory, "--save", "", *self.log_options])
-        self.processes.wait_for_log("redis", "Ready to accept connections")
+        self.serve("redis", *self.port_options())
+
+    def serve(self, label: str, *options: Any) -> None:
+        (data := self.directory / label).mkdir()
+        self.processes.start(label, ["redis-server", *options, "--bind", HOST, "--dir", data,
+                                     "--save", "", *self.log_options])
+        self.processes.wait_for_log(label, "Ready to accept connections")
 
     def port_options(self) -> list[Any]:
         return ["--port", self.port]

@@ -95,6 +95,8 @@ class PostgreSQL(Server):
         self.environment = {"PATH": os.defpath, "PGHOST": HOST, "PGPORT": str(self.port),
                             "PGUSER": "bench", "PGPASSWORD": self.password,
                             "PGDATABASE": "postgres"}
+        # The options of subprocess for programs that use the data directory.
+        self.as_owner: dict[str, Any] = {}
 
     @classmethod
     def missing(cls) -> str:
@@ -102,24 +104,32 @@ class PostgreSQL(Server):
         return "" if directory and (directory / "pgbench").exists() else f"package {cls.package}"
 
     def start(self) -> None:
-        # PostgreSQL refuses to run as root. Another user may lack access to the parents of our
-        # directory, so the server inherits a descriptor for it.
-        as_owner: dict[str, Any] = {"pass_fds": [self._directory_fd], "cwd": "/"}
-        inside = f"/proc/self/fd/{self._directory_fd}"
+        self.as_owner = {"pass_fds": [self._directory_fd], "cwd": "/"}
         password = self.directory / "password"
         password.write_text(self.password)
-        if os.getuid() == 0:
+        if os.getuid() == 0:  # PostgreSQL refuses to run as root
             user = pwd.getpwnam("nobody")
-            as_owner.update(user=user.pw_uid, group=user.pw_gid, extra_groups=[])
+            self.as_owner.update(user=user.pw_uid, group=user.pw_gid, extra_groups=[])
             for path in (self.directory, password):
                 os.chown(path, user.pw_uid, user.pw_gid)
         # With SCRAM, pgbench would spend much of a short run on connecting.
-        self._run("initdb", "--pgdata", f"{inside}/data", "--username", "bench", "--auth", "md5",
-                  "--pwfile", f"{inside}/password", "--no-locale", "--no-sync", **as_owner)
-        self.processes.start("postgres", [
-            self.programs / "postgres", "-D", f"{inside}/data", "-h", HOST, "-p", self.port,
-            "-k", "", "-c", "shared_buffers=512MB", "-c", "max_wal_size=8GB"], **as_owner)
-        self.processes.wait_for_log("postgres", "ready to accept connections")
+        self._run("initdb", "--pgdata", self.inside("primary"), "--username", "bench", "--auth",
+                  "md5", "--pwfile", self.inside("password"), "--no-locale", "--no-sync",
+                  **self.as_owner)
+        self.serve("primary", self.port)
+
+    def inside(self, name: str) -> str:
+        """Returns the server's path for a file in our directory. Its user may lack access to the
+        directory's parents, so it inherits a descriptor."""
+        return f"/proc/self/fd/{self._directory_fd}/{name}"
+
+    def serve(self, label: str, port: int, *settings: str) -> None:
+        """Starts a server on the data directory `label`."""
+        options = [f"--{each}" for each in ("shared_buffers=512MB", "max_wal_size=8GB", *settings)]
+        self.processes.start(label, [self.programs / "postgres", "-D", self.inside(label), "-h",
+                                     HOST, "-p", port, "-k", "", *options],
+                             env=self.environment, **self.as_owner)
+        self.processes.wait_for_log(label, "ready to accept")
 
     def bench_options(self) -> list[Any]:
         raise Failed("`ticketd bench` cannot measure PostgreSQL")

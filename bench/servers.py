@@ -90,10 +90,10 @@ class Processes:
                 last = "\n".join(self.log(label).splitlines()[-5:])
                 raise Failed(f"{label} ended with {process.returncode}: {last}")
 
-    def kill(self, label: str) -> None:
+    def kill(self, label: str, number: int = signal.SIGKILL) -> None:
         [process] = [process for each, process in self.started if each == label]
         self.started.remove((label, process))
-        process.kill()
+        process.send_signal(number)
         process.wait()
 
     def end(self) -> None:
@@ -183,6 +183,8 @@ class Ticketd(Server):
     node_options: tuple[Any, ...] = ()
     # Front ends to enable besides HTTP.
     front_ends: tuple[str, ...] = ("redis",)
+    # If set, puts a relay in front of a peer port, and returns the options that advertise it.
+    relay: Callable[[int], list[str]] | None = None
 
     def __init__(self, directory: Path) -> None:
         super().__init__(directory)
@@ -213,6 +215,8 @@ class Ticketd(Server):
         begin = ["start"] if node == 1 else ["join", self.peer[0]]
         options = ["--path", self.directory / label, "--http-port", http_port,
                    "--raft-port", peer_port, *self.options_of(node)]
+        if self.relay:
+            options += self.relay(peer_port)
         for front_end, port in (("redis", redis_port), ("zookeeper", zookeeper_port)):
             if front_end in self.front_ends:
                 options += [f"--{front_end}-port", port]
@@ -259,6 +263,13 @@ class Ticketd(Server):
 
     def bench_options(self) -> list[Any]:
         return ["--http", ",".join(self.http)]
+
+
+class TicketdMedium(Ticketd):
+    """A ticketd cluster whose nodes answer before they flush."""
+
+    label = "ticketd, 3 nodes, --durability medium"
+    node_options = ("--durability", "medium")
 
 
 class TicketdRedis(Ticketd):

@@ -9,6 +9,7 @@ from support.harness import TICKETD, ProcessTest, absent, main
 from support.node import ROOT
 
 sys.path.append(str(ROOT / "bench"))
+databases = importlib.import_module("databases")
 postgresql = importlib.import_module("postgresql")
 
 
@@ -23,6 +24,44 @@ class Compare(ProcessTest):
         for protocol in ("HTTP", "Redis"):
             self.assertRegex(done.stdout, rf"ticketd, 3 nodes.*{protocol}, Unix socket.*\d")
         self.assertEqual([], list(directory.iterdir()))
+
+    def failovers(self, only):
+        """Returns the ids issued after the cut, and the repeated ids, of each server with a
+        replica. Checks that every server has its rates."""
+        directory = self.new_cluster().directory / "databases"
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/compare", "--databases", "--only", only,
+             "--rounds", "1", "--seconds", "0.5", "--ticketd", TICKETD, "--directory", directory],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertNotRegex(done.stderr, "error|Traceback")
+        self.assertEqual([], list(directory.iterdir()))
+        _, *rows = [line[2:-2].split(" | ") for line in done.stdout.splitlines()
+                    if line.startswith("| ")]
+        for _, one, many, _, _ in rows:
+            self.assertRegex(f"{one} {many}", r"^[1-9].*\) [1-9].*\)$|^\d\.\d\d \d\.\d\d$")
+        counts = {label: [int(cell.replace(",", "")) for cell in cells]
+                  for label, _, _, *cells in rows if cells != ["–", "–"]}
+        self.assertEqual([0, 0], counts.pop("ticketd, 3 nodes"))
+        return counts
+
+    def test_ticketd_repeats_no_id_in_a_failover_even_with_medium_durability(self):
+        self.assertEqual({"ticketd, 3 nodes, --durability medium": [0, 0]},
+                         self.failovers("medium,bare"))
+
+    def test_nextval_repeats_ids_in_a_failover_unless_its_transaction_writes(self):
+        if databases.ReplicatedNextVal.missing():
+            self.skipTest(absent("postgresql", "python3-psycopg2"))
+        counts = self.failovers("nextval")
+        self.assertNotIn(0, counts["PostgreSQL, nextval, synchronous standby"])
+        self.assertEqual([0, 0], counts["PostgreSQL, nextval and a write, synchronous standby"])
+
+    def test_incr_repeats_ids_in_a_failover_unless_its_client_waits_for_the_replica(self):
+        if databases.ReplicatedRedis.missing():
+            self.skipTest(absent("redis-server"))
+        counts = self.failovers("redis-server")
+        self.assertNotIn(0, counts["redis-server, INCR, replica"])
+        self.assertEqual([0, 0], counts["redis-server, INCR and WAIT, replica"])
 
     def test_cost_fills_a_series_and_restarts_and_damages_the_leader(self):
         directory = self.new_cluster().directory / "cost"

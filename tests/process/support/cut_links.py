@@ -47,7 +47,10 @@ class CutLinks:
         if isolated is None or node is isolated:
             return isolated is not None
         if caller not in self._is_own_port:
-            self._is_own_port[caller] = caller in ports_of(isolated.process.pid)
+            try:
+                self._is_own_port[caller] = caller in ports_of(isolated.process.pid)
+            except (FileNotFoundError, ProcessLookupError):  # the isolated node has been killed
+                self._is_own_port[caller] = False
         return self._is_own_port[caller]
 
 
