@@ -1,4 +1,5 @@
-# A cluster of three nodes on one machine. See docs/installing.md, "Containers". In a clone:
+# A cluster of three nodes on one machine. See docs/operating/installing.md, "Containers".
+# In a clone:
 #
 #   docker compose -f contrib/compose.yaml up -d
 #   docker compose -f contrib/compose.yaml exec tickets-1 ticketd found    # only the first time

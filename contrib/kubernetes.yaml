@@ -1,4 +1,5 @@
-# A cluster of three nodes, for those who do not use Helm. See docs/kubernetes.md, "Without Helm".
+# A cluster of three nodes, for those who do not use Helm.
+# See docs/operating/kubernetes.md, "Without Helm".
 # This file is the output of:
 #
 #   helm template tickets contrib/helm/ticketd --set existingSecret=tickets

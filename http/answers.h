@@ -1,5 +1,5 @@
 // Responses that do not depend on a service, mostly errors as text/plain. Keep the texts consistent
-// with docs/http-api.md.
+// with docs/reference/http.md.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// The HTTP/1.1 front end. docs/http-api.md describes the API.
+// The HTTP/1.1 front end. docs/reference/http.md describes the API.
 #pragma once
 
 #include <asio/io_context.hpp>

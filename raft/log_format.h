@@ -6,8 +6,8 @@
 namespace ticketd::raft {
 
 /// Every release can read all formats from the oldest one to its own newest. The active format is
-/// part of the Configuration, and leaders write nothing newer. docs/upgrading.md says what each
-/// format has added.
+/// part of the Configuration, and leaders write nothing newer. docs/operating/upgrading.md says
+/// what each format has added.
 using LogFormat = std::uint32_t;
 
 /// In this format a member has only a peer, an HTTP and a Redis address.

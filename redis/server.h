@@ -1,4 +1,4 @@
-// The Redis front end. docs/redis-api.md describes the commands.
+// The Redis front end. docs/reference/redis.md describes the commands.
 #pragma once
 
 #include <asio/io_context.hpp>

@@ -161,7 +161,7 @@ class Service {
   virtual bool serve(std::string_view request, raft::Micros timeout,
                      std::function<void(LeaderReply)> reply) = 0;
   virtual RequestCounts request_counts() const { return {}; }
-  /// Adds the metrics of this service (docs/metrics.md).
+  /// Adds the metrics of this service (docs/reference/metrics.md).
   virtual void write_metrics(metrics::Page& /*page*/) const {}
   /// Returns the service's part of the status, in its own encoding, for its status::ServicePart. At
   /// most kMaxStatusBytes. Other releases read it too.

@@ -1,4 +1,4 @@
-// The ZooKeeper front end. docs/zookeeper-api.md describes what it supports.
+// The ZooKeeper front end. docs/reference/zookeeper.md describes what it supports.
 #pragma once
 
 #include <asio/io_context.hpp>

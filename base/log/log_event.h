@@ -12,7 +12,7 @@
 namespace ticketd {
 
 /// Attaches an event to all lines that this thread logs while the object exists. Names and fields
-/// of events are a stable interface, which docs/operations.md lists. The text of a line may change.
+/// of events are a stable interface (docs/operating/monitoring.md). The text of a line may change.
 class LogEvent {
  public:
   struct Field {

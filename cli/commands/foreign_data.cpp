@@ -45,7 +45,7 @@ Error foreign_data_error(const std::string& path, const std::string& author) {
   return {path + " has the data of " + author +
           "'s ticketd, which this server cannot read. A new cluster would begin again at 1, so "
           "nothing was changed. Before you move or delete that data, carry the last ticket over "
-          "with `ticketd import`: see docs/other-ticket-servers.md"};
+          "with `ticketd import`: see docs/ids/other-servers.md"};
 }
 
 }  // namespace

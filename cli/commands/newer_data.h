@@ -36,7 +36,7 @@ std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
 class NewerData {
  public:
   /// Reads the data directories and the backups near the data directory `path` and near `backup`,
-  /// which may be empty. docs/recovery.md says where. Forks, so call this before any thread starts.
+  /// which may be empty (docs/operating/recovery.md). Forks, so call this before any thread starts.
   NewerData(std::uint64_t cluster_id, const std::string& path, const std::string& backup);
 
   /// Reads the numbers of the member that runs there, if any. It need not have a leader.

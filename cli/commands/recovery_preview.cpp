@@ -127,7 +127,7 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
     text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +
             std::to_string(plan.beginning()) +
             ".\nIf you have used sequences or locks since, first read "
-            "docs/recovery.md#restore-a-backup.\n";
+            "docs/operating/backups.md#restore-a-backup.\n";
   } else if (!plan.uses_locks) {
     text += "Any lock first used after this data continues with higher fencing numbers.\n";
   }

@@ -1,5 +1,5 @@
 // An application's own list of its documents. It comes from a database client or a spreadsheet, in
-// the forms that `import` reads. docs/lists.md describes its columns.
+// the forms that `import` reads. docs/invoices/lists.md describes its columns.
 #pragma once
 
 #include <cstddef>
@@ -61,7 +61,7 @@ struct ListFile {
 
 /// A contradiction, which rules a plan out, or a doubt, which the user can overrule.
 struct Objection {
-  /// A stable name for programs. docs/register.md lists them.
+  /// A stable name for programs. docs/reference/json.md lists them.
   std::string_view kind;
   std::string text;
   /// The line of the list, if it is about one.

@@ -25,7 +25,7 @@ std::string number_line(std::string_view key, std::uint64_t last);
 /// Returns a key for messages: in quotes, and with invisible characters as \xHH.
 std::string shown_key(std::string_view key);
 
-/// Parses a table with two columns in any common form; docs/cli.md lists them. A list that starts
+/// Parses a table with two columns in any common form (docs/ids/moving-in.md). A list that starts
 /// with the unnamed sequence is an export, and its keys are taken literally. If a key occurs twice,
 /// uses the higher number. Fails if the list is empty or ambiguous, and names the line.
 /// `encoding` is the value of --encoding.

@@ -1,4 +1,4 @@
-// The file of `ticketd series take --file`. docs/cli.md describes it.
+// The file of `ticketd series take --file`. docs/invoices/billing-run.md describes it.
 #pragma once
 
 #include <cstddef>

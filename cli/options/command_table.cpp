@@ -257,7 +257,7 @@ prints the reason and exits with 1.
     {CommandName::kSeries, "series", "ACTION ...", "number documents, and account for every number",
      R"(A series issues consecutive numbers, each to one reference, and remembers that for ever.
 Taking again prints the same number, so it is safe to repeat. As the reference, use a random UUID
-that you store with the document. To get started, read docs/guides/first-invoice.md.
+that you store with the document. To get started, read docs/invoices/README.md.
 
   create NAME            create a series, or raise its --max
   take NAME REFERENCE    print the number of the reference, and issue one if it has none

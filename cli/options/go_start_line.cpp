@@ -66,7 +66,7 @@ Status GoStartLine::translate(Given& given) {
   return Error{set.error().message + ". With this server's own options, the line is `" +
                (typed_.contains("join") ? "ticketd join HOST:PORT" : "ticketd start") +
                " --id NUMBER --path DIR --host HOST --raft-port PEER_PORT --redis-port REDIS_PORT`"
-               ". See docs/other-ticket-servers.md"};
+               ". See docs/ids/other-servers.md"};
 }
 
 Status GoStartLine::set_options(Given& given) {

@@ -49,7 +49,7 @@ Error unprotected(const std::string& host, const server::NodeOptions& node) {
       "without a token working:\n  * - take read lock observe tree";
   // Without a list, 1.3.0 gives two more permissions to clients on other machines.
   if (node.cluster.empty()) text += " advance delete";
-  return Error{text + "\nSee docs/upgrading.md#close-the-cluster"};
+  return Error{text + "\nSee docs/operating/upgrading.md#close-the-cluster"};
 }
 
 }  // namespace ticketd::cli

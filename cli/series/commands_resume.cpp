@@ -40,7 +40,8 @@ Error missing_series(const SeriesCommand& command) {
 
 constexpr std::string_view kAdviceForAwaited =
     "\nThey would be issued again. Export the documents of every application that has used the "
-    "other cluster, or read them from its backup (docs/recovery.md#compare-both-clusters), and add "
+    "other cluster, or read them from its backup "
+    "(docs/operating/two-clusters.md#compare-both-clusters), and add "
     "that list as another FILE. If they are lost, add a line that has only the number above: the "
     "missing numbers are then recorded as lost. If nobody has used them, add --never-used";
 

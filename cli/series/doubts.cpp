@@ -236,7 +236,7 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
   if (!is_paused || plan.voids.empty()) return;
   all.push_back({"new-voids",
                  "The list voids numbers, which is final. If you canceled one after its books "
-                 "were closed, first repeat that closing: docs/guides/restore.md#a-lost-closing"});
+                 "were closed, first repeat that closing: docs/invoices/resume.md#a-lost-closing"});
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The JSON of `series check`, `import` and `resume`. docs/register.md describes it.
+// The JSON of `series check`, `import` and `resume`. docs/reference/json.md describes it.
 #pragma once
 
 #include <string>

@@ -42,7 +42,7 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
          "Then export the documents of each series from your applications to a new FILE, and "
          "run:\n  " +
          lines.text() + "\nWhen every series has had its FILE, end the pause:\n  " + all +
-         "\nThen make a new backup. docs/guides/restore.md explains each step.";
+         "\nThen make a new backup. docs/invoices/resume.md explains each step.";
 }
 
 }  // namespace ticketd::cli

@@ -77,7 +77,7 @@ func (c *Cluster) checkName(name string) error {
 	return c.err
 }
 
-// ask follows the rules under "When to ask another node" in docs/examples.md.
+// ask follows the rules under "When to ask another node" in docs/reference/libraries.md.
 func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
 	if err := c.admitFirst(ctx, r); err != nil {
 		return nil, err

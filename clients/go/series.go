@@ -13,8 +13,8 @@ import (
 // unset matches how programs print a value that was never set, including the nil UUID.
 var unset = regexp.MustCompile(`^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$`)
 
-// Definition says how a series counts and prints. An empty field has the default of docs/series.md,
-// so a Start of 0 means 1.
+// Definition says how a series counts and prints. An empty field has the default of
+// docs/invoices/rules.md, so a Start of 0 means 1.
 type Definition struct {
 	Format, Restart, Dates string
 	Start, Max             int64

@@ -11,7 +11,7 @@ const NO_TRANSACTION =
   "a claim needs a transaction. Pass the connection that has sent BEGIN, and not a pool";
 const USAGE = "pass a function that runs one statement in your transaction, and returns its rows";
 const TOO_OLD = "the claims of this database are missing or too old, or this role may not use " +
-  "them. Run: ticketd-claims install, and grant the rights that docs/claims.md lists";
+  "them. Run: ticketd-claims install, and grant the rights that docs/invoices/claims.md lists";
 
 // The transaction's id, and whether the role can use format 2. A restored dump of format 1 leaves
 // the functions, but takes away the fifth column, taken_as.

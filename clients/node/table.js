@@ -93,7 +93,7 @@ class Table {
     this.#isChecked = true;
     if (rowCount) return;
     process.emitWarning(`ticketd: the table ${this.#name} has no guard, so any statement can ` +
-      "change its numbers. See docs/guard.md");
+      "change its numbers. See docs/invoices/guard.md");
   }
 
   async #takeOrVoid(id, signal) {

@@ -1,4 +1,4 @@
-"""A Django application that numbers its invoices with ticketd. See docs/examples.md."""
+"""A Django application that numbers its invoices with ticketd. See docs/invoices/django.md."""
 
 INSTALLED_APPS = ["billing", "ticketd.django"]
 ROOT_URLCONF = "billing.views"

@@ -1,4 +1,4 @@
-// The routes of the lock service. docs/locks.md describes them.
+// The routes of the lock service. docs/locks/rules.md describes them.
 #pragma once
 
 #include <vector>

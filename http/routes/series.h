@@ -1,4 +1,4 @@
-// The routes of the series service (docs/series-api.md). Every node serves them, and none
+// The routes of the series service (docs/invoices/http.md). Every node serves them, and none
 // redirects.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Checks a recorded history of lock clients against the promises in docs/locks.md.
+// Checks a recorded history of lock clients against the promises in docs/locks/rules.md.
 #pragma once
 
 #include <cstdint>

@@ -22,7 +22,7 @@ inline constexpr HistoryFormat kFormat{"locks.edn", "; what clients of the locks
 /// Time to live in all requests.
 inline constexpr std::chrono::milliseconds kTtl{2000};
 /// A client relies on its lock for this long after sending a successful request. This leaves the
-/// 10% safety margin that docs/locks.md recommends.
+/// 10% safety margin that docs/locks/rules.md recommends.
 inline constexpr std::chrono::milliseconds kTrustTime = kTtl * 9 / 10;
 
 /// Step::error for HTTP status 409, which means that the client does not hold the lock. Other

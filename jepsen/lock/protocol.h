@@ -1,4 +1,4 @@
-// Requests of lock clients, and their answers, over HTTP (docs/locks.md).
+// Requests of lock clients, and their answers, over HTTP (docs/locks/rules.md).
 #pragma once
 
 #include <chrono>

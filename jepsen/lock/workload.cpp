@@ -30,8 +30,8 @@ constexpr std::size_t kMalformedMax = 10;
 
 }  // namespace
 
-/// A lock client that follows docs/locks.md, except that it sometimes stalls while it holds the
-/// lock, and sometimes sends an old fencing number.
+/// A lock client that follows docs/locks/rules.md, except that it sometimes stalls while it holds
+/// the lock, and sometimes sends an old fencing number.
 class Workload::Client {
  public:
   Client(Workload& all, std::uint32_t process, const Usage& usage, const Cluster& cluster)

@@ -32,9 +32,9 @@ Decision check_sequence(const SequenceRequests& sequence, const CheckOptions& op
 ///
 /// All requests of a pipeline are concurrent, so linearizability alone would allow any order. But
 /// the Redis protocol guarantees that they take effect in the order in which they were sent
-/// (docs/redis-api.md). Within a sequence, a later take must get higher numbers, and a read must
-/// reflect exactly the pipeline's earlier takes, not its later ones. Requests with an idempotency
-/// key are skipped, because their answer may come from an earlier attempt.
+/// (docs/reference/redis.md). Within a sequence, a later take must get higher numbers, and a read
+/// must reflect exactly the pipeline's earlier takes, not its later ones. Requests with an
+/// idempotency key are skipped, because their answer may come from an earlier attempt.
 void check_pipelines(const History& history, std::vector<Finding>& findings) {
   // For each pipeline and sequence: the latest request that was answered.
   std::unordered_map<std::uint64_t, std::uint32_t> latest;

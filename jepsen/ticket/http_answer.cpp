@@ -1,4 +1,4 @@
-// Ticket requests over HTTP (docs/http-api.md).
+// Ticket requests over HTTP (docs/reference/http.md).
 #include <algorithm>
 #include <array>
 #include <limits>

@@ -37,7 +37,7 @@ struct Protocol {
   bool keeps_order;
 };
 
-/// The protocols that docs/http-api.md and docs/redis-api.md describe.
+/// The protocols that docs/reference/http.md and docs/reference/redis.md describe.
 extern const Protocol kHttp, kRedis;
 
 }  // namespace ticketd::jepsen

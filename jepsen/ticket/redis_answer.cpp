@@ -1,4 +1,4 @@
-// Ticket requests over the Redis protocol (docs/redis-api.md).
+// Ticket requests over the Redis protocol (docs/reference/redis.md).
 #include <algorithm>
 #include <array>
 #include <cstdint>

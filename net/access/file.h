@@ -1,4 +1,4 @@
-// Parses the access file (--access). docs/security.md describes its format.
+// Parses the access file (--access). docs/operating/security.md describes its format.
 #pragma once
 
 #include <string>

@@ -36,7 +36,7 @@ ParsedCall script_call(LockUser user, const Command& command, Arguments argument
                        Scripts& scripts);
 
 // --- series_calls.cpp ----------------------------------------------------------------------------
-// docs/redis-api.md has their arguments.
+// docs/reference/redis.md has their arguments.
 ParseCall series_create, series_reformat, series_take, series_take_many, series_get,
     series_get_number, series_void, series_void_number, series_close, series_pause, series_resume;
 

@@ -1,4 +1,4 @@
-// The pages under /register (docs/register.md). They only read.
+// The pages under /register (docs/invoices/register.md). They only read.
 #pragma once
 
 #include <functional>

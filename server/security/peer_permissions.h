@@ -8,8 +8,8 @@
 
 namespace ticketd::server {
 
-/// Checks each call against the current rules of `guard`. docs/security.md lists the permission
-/// that each call requires.
+/// Checks each call against the current rules of `guard`. docs/operating/security.md lists the
+/// permission that each call requires.
 net::CallerRightsOf peer_permissions(std::shared_ptr<access::Guard> guard);
 
 }  // namespace ticketd::server

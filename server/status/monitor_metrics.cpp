@@ -1,4 +1,4 @@
-// The metrics of a node. docs/metrics.md lists them. Users depend on their names and labels.
+// The metrics of a node (docs/reference/metrics.md). Users depend on their names and labels.
 #include <algorithm>
 #include <map>
 #include <utility>

@@ -18,7 +18,7 @@ namespace ticketd::status {
 namespace {
 
 /// The node refuses requests if less than 1/kReserveDivisor of the database map is free (see
-/// docs/recovery.md).
+/// docs/operating/running.md).
 constexpr std::uint64_t kReserveDivisor = 10;
 /// Maximum size of the table of sequences, because names may be long.
 constexpr std::size_t kRowsBytes = 16'000;

@@ -132,7 +132,7 @@ std::string behind_note(const net::StatusReply& node) {
   if (names.empty()) return "";
   return "in the last hour, an application had a number that series " +
          series::some_names({names.begin(), names.end()}) +
-         " had not reached: see \"The register is behind\" in docs/register.md";
+         " had not reached: see \"The register is behind\" in docs/invoices/register.md";
 }
 
 std::string shut_note(const net::StatusReply& node) {
@@ -140,7 +140,7 @@ std::string shut_note(const net::StatusReply& node) {
   if (names.empty()) return "";
   return "series " + series::some_names({names.begin(), names.end()}) +
          " may refuse takes in the current or a coming period, because a later one was continued "
-         "or imported: see \"Shut periods\" in docs/register.md";
+         "or imported: see \"Shut periods\" in docs/invoices/moving-in.md";
 }
 
 std::string range_note(const net::StatusReply& node) {

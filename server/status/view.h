@@ -61,7 +61,7 @@ std::string log_format_note(const StatusView& view);
 
 /// Formats the status as text, with a table of members.
 std::string status_text(const StatusView& view);
-/// Formats the status as JSON. docs/cli.md describes the fields.
+/// Formats the status as JSON. docs/reference/json.md describes the fields.
 std::string status_json(const StatusView& view);
 /// Formats a table. The first `texts` columns are left-aligned. The remaining columns hold numbers,
 /// and are right-aligned.

@@ -1,4 +1,4 @@
-// The requests of the lock service, and their outcomes. docs/locks.md describes them for users.
+// The requests of the lock service, and their outcomes. docs/locks/rules.md describes them.
 #pragma once
 
 #include <algorithm>

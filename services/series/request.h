@@ -1,4 +1,4 @@
-// The requests of the series service, and their outcomes. docs/series.md describes them for users.
+// The requests of the series service, and their outcomes. docs/invoices/rules.md describes them.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The format of the journal file. docs/internals/storage.md describes it in detail.
+// The format of the journal file. docs/internals/formats.md describes it in detail.
 //
 //   block 0          file header with the owner and the size of a half
 //   half 0, half 1   records, each starting on a block of its own

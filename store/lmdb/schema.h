@@ -1,4 +1,4 @@
-// The tables in LMDB, and their format. docs/internals/storage.md describes them in detail.
+// The tables in LMDB, and their format. docs/internals/formats.md describes them in detail.
 //
 //   meta       single values by name: schema, identity, record, configuration, configuration.log,
 //              and sometimes mark, readmission, unflushed, noted, doubt, exclusion and outgrown

@@ -1,4 +1,4 @@
-// The format of a backup: a preface, then a snapshot (snapshot_format.h). docs/internals/storage.md
+// The format of a backup: a preface, then a snapshot (snapshot_format.h). docs/internals/formats.md
 // describes it in detail.
 #pragma once
 

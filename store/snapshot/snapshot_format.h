@@ -1,4 +1,4 @@
-// The format of a snapshot file. docs/internals/storage.md describes it in detail.
+// The format of a snapshot file. docs/internals/formats.md describes it in detail.
 //
 //   header    id, file id, position, configuration, and a hash of the header
 //   blocks    records ordered by key, with a hash of each block

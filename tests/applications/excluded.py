@@ -12,7 +12,7 @@ EXCLUDED = {
             "KazooTreeCacheTests.test_close", "TestUnorderedXids.*"),
         "They repeat other tests with another event loop in the client.": (
             "test_eventlet_handler.*", "test_gevent_handler.*"),
-        "ticketd has no SASL, read-only mode or reconfig: see docs/zookeeper-api.md.": (
+        "ticketd has no SASL, read-only mode or reconfig: see docs/reference/zookeeper.md.": (
             "test_sasl.*", "TestReadOnlyMode.*", "TestReconfig.*"),
         "They expect a write within 0.1 to 0.4 s, which a busy machine cannot promise.": (
             "KazooLockingQueueTests.test_concurrent_execution",

@@ -1,4 +1,4 @@
-// Checks that docs/cli.md and docs/configuration.md are complete and correct.
+// Checks that the pages about commands and options are complete and correct.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -15,10 +15,19 @@
 namespace ticketd::cli {
 namespace {
 
-std::string cli_page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/cli.md"); }
-std::string configuration_page() {
-  return markdown::read(TICKETD_SOURCE_DIR "/docs/configuration.md");
+std::string read_page(const std::string& path) {
+  return markdown::read(TICKETD_SOURCE_DIR "/" + path);
 }
+
+/// Returns all pages that describe commands. The first row of an option must have its range.
+std::string cli_page() {
+  return read_page("docs/ids/rules.md") + read_page("docs/ids/moving-in.md") +
+         read_page("docs/locks/command.md") + read_page("docs/reference/commands.md") +
+         read_page("docs/reference/zookeeper.md");
+}
+
+std::string options_page() { return read_page("docs/reference/options.md"); }
+std::string json_page() { return read_page("docs/reference/json.md"); }
 
 std::string as_written(const OptionRow& row) {
   std::string name = row.name;
@@ -29,7 +38,7 @@ std::string as_written(const OptionRow& row) {
 
 /// Returns the first row that describes an option: its name, its default and its meaning.
 markdown::Row documented(const OptionRow& row) {
-  return markdown::row(row.commands == kEveryCommand ? configuration_page() : cli_page(),
+  return markdown::row(row.commands == kEveryCommand ? options_page() : cli_page(),
                        as_written(row));
 }
 
@@ -76,7 +85,7 @@ TEST_CASE("the documentation of every command lists the command's options with t
 }
 
 TEST_CASE("the documentation lists exactly the options that a running node reloads") {
-  const std::string section = markdown::section(configuration_page(), "## Reloading");
+  const std::string section = markdown::section(cli_page(), "### Reloading");
   for (const OptionRow& row : kOptions) {
     const std::string name = row.name;
     CAPTURE(name);
@@ -87,7 +96,7 @@ TEST_CASE("the documentation lists exactly the options that a running node reloa
 
 TEST_CASE("the ten options to know are options of a node") {
   const std::vector<std::string> names =
-      markdown::names(markdown::section(configuration_page(), "## Ten options to know"));
+      markdown::names(markdown::section(cli_page(), "### Ten options to know"));
   CHECK(names.size() == 10);
   for (const std::string& name : names) {
     CAPTURE(name);
@@ -129,7 +138,7 @@ TEST_CASE("the documentation lists exactly the fields that the status command pr
   status::StatusView view;
   view.node.members.emplace_back();
   const auto json = nlohmann::json::parse(status::status_json(view));
-  const std::string section = markdown::section(cli_page(), "## Status as JSON");
+  const std::string section = markdown::section(json_page(), "## Status as JSON");
   std::vector<std::string> fields;
   for (const auto& object : {json, json["space"], json["disk"], json["members"][0]}) {
     for (const auto& [name, value] : object.items()) {
@@ -147,7 +156,7 @@ TEST_CASE("the documentation lists exactly the fields that the status command pr
 
 TEST_CASE("the documentation lists every field of the bench command's JSON output") {
   const auto json = nlohmann::json::parse(bench_json({}, {}));
-  const std::string section = markdown::section(cli_page(), "## Measurements as JSON");
+  const std::string section = markdown::section(json_page(), "## Measurements as JSON");
   for (const auto& object : {json, json["failures"], json["latency_us"]}) {
     for (const auto& [name, value] : object.items()) {
       CAPTURE(name);

@@ -1,4 +1,4 @@
-// Checks docs/http-api.md, docs/locks.md and the pages of series against the program.
+// Checks docs/reference/http.md, docs/locks/rules.md and the pages of series against the program.
 #include <doctest/doctest.h>
 
 #include <map>
@@ -22,8 +22,8 @@
 namespace ticketd::http {
 namespace {
 
-std::string page(const std::string& name = "http-api.md") {
-  return markdown::read(TICKETD_SOURCE_DIR "/docs/" + name);
+std::string page(const std::string& path = "docs/reference/http.md") {
+  return markdown::read(TICKETD_SOURCE_DIR "/" + path);
 }
 
 std::string limit(const std::string& text, const std::string& name) {
@@ -36,8 +36,8 @@ std::string seconds(std::chrono::milliseconds time) {
   return std::to_string(time.count() / 1000) + " s";
 }
 
-TEST_CASE("docs/http-api.md lists every status with its reason phrase") {
-  const std::string text = page();
+TEST_CASE("the docs list every status with its reason phrase") {
+  const std::string text = page() + page("docs/operating/monitoring.md");
   for (const Status status : {Status::kOk,
                               Status::kMovedPermanently,
                               Status::kSeeOther,
@@ -69,7 +69,7 @@ TEST_CASE("docs/http-api.md lists every status with its reason phrase") {
   CHECK(text.find("`503 " + std::string(leader_unavailable().reason) + "`") != std::string::npos);
 }
 
-TEST_CASE("docs/http-api.md lists every limit with its value") {
+TEST_CASE("docs/reference/http.md lists every limit with its value") {
   const std::string text = page();
   const MessageLimits message;
   const serve::Limits limits = Options().limits;
@@ -98,8 +98,8 @@ TEST_CASE("docs/http-api.md lists every limit with its value") {
   CHECK(limit(text, "an idempotency key") == bytes(ticket::kMaxKeyBytes));
 }
 
-TEST_CASE("docs/locks.md lists every limit with its value") {
-  const std::string text = page("locks.md");
+TEST_CASE("docs/locks/rules.md lists every limit with its value") {
+  const std::string text = page("docs/locks/rules.md");
   const lock::Options options;
   const auto has = [&text](const std::string& name, std::uint64_t value) {
     return std::stoull(limit(text, name)) == value;
@@ -115,8 +115,8 @@ TEST_CASE("docs/locks.md lists every limit with its value") {
   CHECK(has("waiting requests on one node", options.waits_max));
 }
 
-TEST_CASE("docs/series.md lists every limit with its value") {
-  const std::string text = markdown::section(page("series.md"), "## Limits");
+TEST_CASE("docs/invoices/rules.md lists every limit with its value") {
+  const std::string text = markdown::section(page("docs/invoices/rules.md"), "## Limits");
   CHECK(limit(text, "a name, a reference, a reason") == bytes(series::kTextBytesMax));
   CHECK(limit(text, "a format") == bytes(series::kFormatBytesMax));
   CHECK(limit(text, "new formats of a series") == std::to_string(series::kReformatsMax));
@@ -131,9 +131,9 @@ TEST_CASE("docs/series.md lists every limit with its value") {
 /// Returns the part of the page before its first section.
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
-/// Returns the entries of series-api.md by their routes. An entry begins with its indented route.
+/// Returns the entries for series by their routes. An entry begins with its indented route.
 std::map<std::string, std::string> entries_of_series() {
-  const std::string text = page("series-api.md"), indent = "\n\n    ";
+  const std::string text = page("docs/invoices/http.md"), indent = "\n\n    ";
   std::map<std::string, std::string> entries;
   for (std::size_t at = text.find(indent); at != std::string::npos; at = text.find(indent, at)) {
     at += indent.size();
@@ -143,7 +143,7 @@ std::map<std::string, std::string> entries_of_series() {
   return entries;
 }
 
-TEST_CASE("docs/series-api.md names the permission of each route") {
+TEST_CASE("docs/invoices/http.md names the permission of each route") {
   const auto entries = entries_of_series();
   for (const Route& route : all_routes()) {
     if (!route.path.starts_with("/series")) continue;
@@ -154,7 +154,7 @@ TEST_CASE("docs/series-api.md names the permission of each route") {
   }
 }
 
-TEST_CASE("docs/http-api.md and docs/series-api.md list exactly the program's routes") {
+TEST_CASE("docs/reference/http.md and docs/invoices/http.md list exactly the program's routes") {
   const std::vector<std::string> names = markdown::names(overview(page()));
   std::set<std::string> named(names.begin(), names.end());
   // The page about series says once that HEAD works wherever GET does.
@@ -172,7 +172,9 @@ TEST_CASE("docs/http-api.md and docs/series-api.md list exactly the program's ro
 }
 
 TEST_CASE("the docs mention every parameter and header in the OpenAPI document") {
-  const std::string text = page() + page("locks.md") + page("series-api.md");
+  const std::string text = page() + page("docs/operating/monitoring.md") +
+                           page("docs/ids/rules.md") + page("docs/locks/rules.md") +
+                           page("docs/invoices/http.md");
   const auto json = nlohmann::json::parse(openapi_json());
   for (const auto& parameter : json["components"]["parameters"]) {
     CAPTURE(parameter["name"]);

@@ -36,7 +36,7 @@ TEST_CASE("ticket requests are encoded as HTTP requests") {
   CHECK(request_text(read()) == "GET /seq/s HTTP/1.1\r\nHost: h:1\r\n\r\n");
 }
 
-TEST_CASE("HTTP answers are interpreted as docs/http-api.md specifies") {
+TEST_CASE("HTTP answers are interpreted as docs/reference/http.md specifies") {
   const Reply one = meaning(take(), 200, "41");
   CHECK(one.type == EventType::kOk);
   CHECK(one.begin == 41);

@@ -29,7 +29,7 @@ TEST_CASE("ticket requests are encoded as Redis commands") {
   CHECK(redis_request(read()) == "*2\r\n$10\r\nTICKET.GET\r\n$1\r\ns\r\n");
 }
 
-TEST_CASE("Redis replies are interpreted as docs/redis-api.md specifies") {
+TEST_CASE("Redis replies are interpreted as docs/reference/redis.md specifies") {
   const Reply unnamed = answer_to({}, "+41\r\n").reply;
   CHECK(unnamed.type == EventType::kOk);
   CHECK(unnamed.begin == 41);

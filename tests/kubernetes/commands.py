@@ -1,4 +1,5 @@
-"""What an operator types, as in docs/kubernetes.md. Commands run in a temporary directory."""
+"""What an operator types, as in docs/operating/kubernetes.md. Commands run in a temporary
+directory."""
 
 import base64
 import json
@@ -44,7 +45,7 @@ def wait_until(condition, what):
 def documented(words):
     """Returns the one command for Kubernetes in the manual that contains these words."""
     pages = "".join((ROOT / page).read_text("utf-8")
-                    for page in ("docs/kubernetes.md", "docs/guides/restore.md"))
+                    for page in ("docs/operating/kubernetes.md", "docs/invoices/resume.md"))
     commands = [line.strip() for line in re.sub(r"\\\n +", "", pages).splitlines()
                 if line.startswith("    ") and words in line]
     assert len(commands) == 1, f"the manual has {len(commands)} commands with {words!r}"

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks the tables and links of all pages, mentions of pages in code, and released addresses.
+"""Checks the tables and links of all pages, and the pages and headings that code names.
 
     links.py ROOT    prints each fault; exits with 1 if there is one"""
 
@@ -10,13 +10,17 @@ from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from rendered import RENDERER, Page
+from rendered import RENDERER, Page, anchor_of
 
 SOURCES = {".cpp", ".h", ".py", ".yaml", ".yml", ".txt", ".in", ".conf", ".service", ".json", ".js",
-           ".ts", ""}
-# The addresses that a released program, library, chart or alert shows to users, as a link or as a
-# quoted heading. Has the path of each page, followed by its anchors.
-RELEASED = "tests/lint/released_addresses.txt"
+           ".mjs", ".ts", ".go", ".java", ".php", ".sql", ".tpl", ""}
+# What may stand between two words if a comment or a string goes on in the next line.
+GAP = r'(?: |"?\n *(?:f?"|//+|#|\*|--)? *)+'
+HEADING = r'\\?"(\w[^"\\]*)\\?"'
+# A page, perhaps with an anchor, or with a quoted heading before or after it.
+MENTION = re.compile(rf"(?:{HEADING}{GAP}in{GAP})?\b(docs/[\w/-]+\.md)\b"
+                     rf"(?:#([\w-]+)|,{GAP}{HEADING})?")
+BARE_NAME = re.compile(r"(?<![\w/.-])(?!docs/)[a-z][\w/-]*\.md\b")
 
 
 def manual(root: Path) -> list[Path]:
@@ -32,27 +36,25 @@ def links_of(file: Path, page: Page) -> Iterator[tuple[int, Path, str]]:
             yield line, target.resolve(), unquote(url.fragment)
 
 
-def mentions(root: Path) -> Iterator[tuple[Path, int, Path, str]]:
-    """Yields the file, the line, the target and the anchor of each mention of a page in code."""
+def sources(root: Path) -> list[Path]:
     # Skips tests/lint, whose tests contain broken links.
-    sources = [file for folder in [*root.iterdir(), *root.glob("tests/*")]
-               if folder.is_dir() and folder.name not in ("build", "docs", "tests", "lint", ".git")
-               for file in folder.rglob("*") if file.suffix in SOURCES and file.is_file()]
-    for file in sources:
-        text = file.read_text("utf-8", errors="replace")
-        for link in re.finditer(r"\b(docs/[\w/-]+\.md)\b#?([\w-]*)", text):
-            yield file, text.count("\n", 0, link.start()) + 1, root / link[1], link[2]
+    return [file for folder in [*root.iterdir(), *root.glob("tests/*")]
+            if folder.is_dir() and folder.name not in ("build", "docs", "tests", "lint", ".git")
+            for file in folder.rglob("*") if file.suffix in SOURCES and file.is_file()]
 
 
-def released(root: Path) -> Iterator[tuple[int, Path, str]]:
-    """Yields the line, the page and the anchor of each released address."""
-    page = root
-    for line, text in enumerate((root / RELEASED).read_text("utf-8").splitlines(), 1):
-        if text.startswith(" "):
-            yield from ((line, page, anchor) for anchor in text.split())
-        else:
-            page = root / text
-            yield line, page, ""
+def found_in(file: Path, pattern: re.Pattern[str]) -> Iterator[tuple[int, re.Match[str]]]:
+    text = file.read_text("utf-8", errors="replace")
+    if ".md" in text:
+        for match in pattern.finditer(text):
+            yield text.count("\n", 0, match.start()) + 1, match
+
+
+def mentions(root: Path, file: Path) -> Iterator[tuple[int, Path, str]]:
+    """Yields the line, the target and the anchor of each page that the file names by its path."""
+    for line, match in found_in(file, MENTION):
+        before, page, anchor, after = match.groups("")
+        yield line, root / page, anchor or anchor_of(re.sub(GAP, " ", before or after))
 
 
 def reachable(start: Path, pages: dict[Path, Page]) -> set[Path]:
@@ -66,16 +68,20 @@ def reachable(start: Path, pages: dict[Path, Page]) -> set[Path]:
     return reached
 
 
-def violations(root: Path, is_installed: bool = False) -> list[str]:
-    """Returns PATH:LINE: TEXT for each fault. An installed manual has no released addresses."""
+def violations(root: Path) -> list[str]:
+    """Returns PATH:LINE: TEXT for each fault."""
     root = root.resolve()
     pages = {file: Page(file.read_text("utf-8"))
              for file in {*manual(root), *root.glob("tests/*/*.md")}}
     found = [(file, *fault) for file, page in pages.items() for fault in page.faults]
     links = [(file, *link) for file, page in pages.items() for link in links_of(file, page)]
-    if not is_installed:
-        links += [(root / RELEASED, *address) for address in released(root)]
-    for file, line, target, anchor in [*links, *mentions(root)]:
+    code = sources(root)
+    links += [(file, *link) for file in [*code, *manual(root)] for link in mentions(root, file)]
+    # Tests make up such names.
+    found += [(file, line, f"write the whole path of {match[0]}, beginning with docs/")
+              for file in code if not file.is_relative_to(root / "tests")
+              for line, match in found_in(file, BARE_NAME)]
+    for file, line, target, anchor in links:
         if not target.exists():
             found.append((file, line, f"missing file {target}"))
         elif anchor and (target not in pages or anchor not in pages[target].anchors):

@@ -20,7 +20,7 @@ PAGE = """# Running
 ```
 """
 README = "[run](docs/run.md)"
-TREE = {"README.md": README, "docs/run.md": PAGE, "docs/a.md": "", links.RELEASED: ""}
+TREE = {"README.md": README, "docs/run.md": PAGE, "docs/a.md": ""}
 HEADER = "| a | b |\n|---|---|\n"
 
 
@@ -55,6 +55,21 @@ class Links(unittest.TestCase):
         self.assert_fault("1: missing file", "// See docs/internals/gone.md.", "net/a.cpp")
         self.assert_fault("1: missing anchor", '"see docs/run.md#gone"', "tests/net/a.cpp")
 
+    def test_libraries_sql_and_transcripts_are_checked(self) -> None:
+        for path in ("clients/a.sql", "clients/a.go", "clients/A.java", "docs/a.md"):
+            self.assert_fault("1: missing file", "See docs/gone.md.", path)
+
+    def test_a_quoted_heading_needs_its_anchor(self) -> None:
+        for text in ('// See "%s" in docs/run.md.', '# See docs/run.md, "%s".',
+                     '// See "%s"\n// in\n// docs/run.md.', '"see \\"%s\\" in "\n  "docs/run.md"'):
+            self.assert_fault("1: missing anchor run.md#gone", text % "Gone", "net/a.cpp")
+            valid = text % "Data, --path and\n// size"
+            self.assertEqual([], links.violations(self.tree_with("net/a.cpp", valid)))
+
+    def test_a_page_without_its_path_is_reported(self) -> None:
+        for name in ("run.md", "ids/run.md"):
+            self.assert_fault("1: write the whole path", f'"see {name}"', "net/a.cpp")
+
     def test_a_link_that_is_not_rendered_is_reported(self) -> None:
         for text in ("[b](run.md#two words)", "[b](run.md", "[b][undefined]"):
             self.assert_fault("1: a link is shown as text", text)
@@ -74,13 +89,7 @@ class Links(unittest.TestCase):
             self.assert_fault("2: repeated anchor #a", text)
 
     def test_a_page_that_only_links_to_itself_is_reported(self) -> None:
-        self.assert_fault("1: no links lead here", "[b](b.md)", "docs/guides/b.md")
-
-    def test_a_released_page_must_stay(self) -> None:
-        self.assert_fault("1: missing file", "docs/gone.md\n", links.RELEASED)
-
-    def test_a_released_anchor_must_stay(self) -> None:
-        self.assert_fault("2: missing anchor", "docs/run.md\n  running gone\n", links.RELEASED)
+        self.assert_fault("1: no links lead here", "[b](b.md)", "docs/ids/b.md")
 
     def test_valid_links_and_tables_are_accepted(self) -> None:
         text = ("# A\n[b](run.md#data---path-and-size) [c](#a) [d](https://a.example/b.md#c)\n"

@@ -8,6 +8,10 @@ RENDERER = "cmark-gfm"
 HEADINGS = {f"h{level}" for level in range(1, 7)}
 
 
+def anchor_of(heading: str) -> str:
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
 class Page(HTMLParser):  # pylint: disable=too-many-instance-attributes
     """The anchors and links of a page, and its faults. Each link and each fault comes with the
     first line of its paragraph or row."""
@@ -48,7 +52,7 @@ class Page(HTMLParser):  # pylint: disable=too-many-instance-attributes
         if tag == "code":
             self._is_code = False
         elif tag in HEADINGS:
-            self._add_anchor(re.sub(r"[^\w\- ]", "", self._text.lower()).replace(" ", "-"))
+            self._add_anchor(anchor_of(self._text))
         elif tag == "tr" and self._cells:
             self._end_row()
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Builds the image of a release on a bare Debian 13, and runs it as docs/installing.md says: with
-the Compose file, and with `docker run`.
+"""Builds the image of a release on a bare Debian 13, and runs it as docs/operating/installing.md
+says: with the Compose file, and with `docker run`.
 
 The build also checks that the program compiles with that system's GCC and libraries, and with the
 unsigned char of arm64. It does not optimize, which would take twice as long.
@@ -156,7 +156,7 @@ class Container:
 
 def documented(words: str) -> str:
     """Returns the block of commands in the manual that has these words."""
-    page = (ROOT / "docs/installing.md").read_text("utf-8").replace("\\\n", "")
+    page = (ROOT / "docs/operating/installing.md").read_text("utf-8").replace("\\\n", "")
     (block,) = [each for each in re.findall(r"(?m)(?:^    .*\n)+", page) if words in each]
     return block
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Types the commands of docs/first-cluster.md, and of "Three machines" in docs/installing.md, on
-three minimal Debian systems each. The nightly job of docs/locks.md is run by the real cron."""
+"""Types the commands of docs/operating/cluster.md, and of "Three machines" in
+docs/operating/installing.md, on three minimal Debian systems each. The nightly job of
+docs/locks/command.md is run by the real cron."""
 
 import base64
 import re
@@ -43,7 +44,7 @@ class FirstCluster(unittest.TestCase):
         cls.network = Network(directory, WITH_TLS + IN_PRODUCTION)
 
     def test_the_documented_commands_start_a_healthy_cluster(self) -> None:
-        text = (ROOT / "docs/first-cluster.md").read_text("utf-8")
+        text = (ROOT / "docs/operating/cluster.md").read_text("utf-8")
         page = [(block, re.findall(r"  # prints (.*)$", block, re.MULTILINE))
                 for block in blocks(text)]
         self.enterContext(self.network.machines(WITH_TLS))
@@ -68,7 +69,7 @@ class FirstCluster(unittest.TestCase):
         """Issues an invoice that the backup lacks. Then runs the nightly check, and rehearses a
         restore while the cluster is running."""
         check, = re.findall(r"^ +ticketd series check .*\n.*\n", text, re.MULTILINE)
-        rehearsal, = blocks(section("docs/recovery.md", "Rehearse a restore"))
+        rehearsal, = blocks(section("docs/operating/backups.md", "Rehearse a restore"))
         printed = self.network.type(f"""PATH={BUILD}:$PATH
             cd tickets
             cp ../{WITH_TLS[0]}/var/lib/ticketd-backup/hour-* backup
@@ -78,13 +79,13 @@ class FirstCluster(unittest.TestCase):
         for line in ("differences: 0", "last number: INV-2026-00001"):
             self.assertIn(line, printed.splitlines(), printed)
         export, = re.findall("`(ticketd export .*?)`",
-                             section("docs/recovery.md", "Rehearse a restore"))
+                             section("docs/operating/backups.md", "Rehearse a restore"))
         self.assertIn("trial-ids\t1000009", self.network.type(f"""PATH={BUILD}:$PATH
             mkdir without-series && cd without-series && cp ../tickets/backup .
             {re.sub("ticketd series resume .*", export, rehearsal)}"""))
 
     def rehearse_a_recovery(self) -> None:
-        rehearsal, = blocks(section("docs/recovery.md", "Rehearse a recovery"))
+        rehearsal, = blocks(section("docs/operating/backups.md", "Rehearse a recovery"))
         printed = self.network.type(f"""PATH={BUILD}:$PATH
             mkdir rehearsal && cd rehearsal
             ssh root@{WITH_TLS[2]} systemctl disable --now ticketd
@@ -96,7 +97,7 @@ class FirstCluster(unittest.TestCase):
 
     def follow_runbook(self) -> None:
         """Restores the backup that lacks the first invoice on the same machines."""
-        empty, restore, start = blocks((ROOT / "docs/guides/restore.md").read_text("utf-8"))
+        empty, restore, start = blocks(section("docs/operating/backups.md", "Restore the cluster"))
         for name in WITH_TLS:
             self.network.type_at(name, f"{empty}rm /tmp/enabled-timer")
         restore = f"{restore.strip()} --yes --config /etc/ticketd/ticketd.conf"
@@ -116,7 +117,7 @@ class FirstCluster(unittest.TestCase):
         self.assertRegex(self.network.type_at(WITH_TLS[0], "ticketd next trial-ids"), r"^\d{16}$")
 
     def replace_a_machine(self, name: str) -> None:
-        prepare, = blocks(section("docs/recovery.md", "Replace a machine"))
+        prepare, = blocks(section("docs/operating/running.md", "Replace a machine"))
         self.network.type_at(name, f"""systemctl disable --now ticketd
             rm -r /var/lib/ticketd/* /tmp/enabled-timer
             {prepare}systemctl start ticketd
@@ -137,8 +138,9 @@ class FirstCluster(unittest.TestCase):
             return response.read().decode()
 
     def test_after_the_documented_installation_cron_runs_the_job_on_one_machine(self) -> None:
-        at_home, on_each = blocks(section("docs/installing.md", "Three machines"))
-        table, = blocks(section("docs/locks.md", "A nightly job on three machines"), "crontab")
+        at_home, on_each = blocks(section("docs/operating/installing.md", "Three machines"))
+        table, = blocks(section("docs/locks/command.md", "A nightly job on three machines"),
+                        "crontab")
         # Stands in for the build, which has its own tests.
         write_program(self.network.directory / "scripts/package", f"""#!/bin/sh -e
             mkdir -p build/release

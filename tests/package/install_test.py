@@ -77,7 +77,7 @@ class Install(unittest.TestCase):
     def test_the_links_of_the_installed_manual_work(self) -> None:
         self.install(self.directory)
         manual = self.directory / "share/doc/ticketd"
-        self.assertEqual([], links.violations(manual, is_installed=True))
+        self.assertEqual([], links.violations(manual))
 
     def test_an_installation_keeps_an_edited_configuration(self) -> None:
         self.install(self.directory)

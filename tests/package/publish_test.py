@@ -131,7 +131,8 @@ class Publishing(unittest.TestCase):
         files = self.published()
         self.assertCountEqual(expected, files.pop("SHA256SUMS").split()[1::2])
         self.assertEqual(expected, files)
-        page = (ROOT / "docs/installing.md").read_text("utf-8").replace("VERSION", "7.8.9")
+        page = (ROOT / "docs/operating/installing.md").read_text("utf-8")
+        page = page.replace("VERSION", "7.8.9")
         self.assertCountEqual([name for name in files if not re.search("dbgsym|arm|aarch", name)],
                               re.findall(r"(?m)^\| `(\S+7\.8\.9\S+)`", page))
 

@@ -101,14 +101,15 @@ class Release(unittest.TestCase):
         # Between releases, a row "later builds" above this version has the newer formats.
         row = (rf"---\|\n(?=(?:\| later builds.*\n)?\| `{re.escape(VERSION)}`)"
                r"\|[^|]*\| (\d+) \| (\d+) \|")
-        formats = find(row, "docs/upgrading.md")
+        formats = find(row, "docs/operating/upgrading.md")
         self.assertEqual((find(r"kNewestLogFormat = (\d+)", "raft/log_format.h"),
                           find(r"kProtocolVersion = (\d+)", "net/wire/protocol_version.h")),
                          formats)
 
     @tier("gate")
     def test_the_table_of_releases_has_the_version_that_the_last_release_prints(self):
-        rows = re.findall(r"^\| (`\d.*?) \|", (ROOT / "docs/upgrading.md").read_text("utf-8"),
+        rows = re.findall(r"^\| (`\d.*?) \|",
+                          (ROOT / "docs/operating/upgrading.md").read_text("utf-8"),
                           re.MULTILINE)
         printed = run(releases.last_program(), "--version").stdout
         self.assertIn(f"`{printed.split()[1]}`", rows[-len(releases.NAMES)])

@@ -35,7 +35,8 @@ def require_mmdebstrap() -> None:
 
 
 def build_clone(clone: Path) -> subprocess.Popen:
-    """Starts building a clone as in docs/installing.md. The compiler cache makes that fast."""
+    """Starts building a clone as in docs/operating/installing.md. The compiler cache makes that
+    fast."""
     steps = (f"git clone -q 'file://{ROOT}' '{clone}' && cd '{clone}' && "
              "scripts/setup --only program && "
              "cmake --preset release && cmake --build --preset release --target installable")

@@ -69,7 +69,7 @@ class Tarball(unittest.TestCase):
         self.assertEqual("1\n", self.run_there(program, "next", "--path", "/data"))
 
     def test_the_documented_commands_install_a_service_and_an_upgrade_keeps_its_options(self):
-        page = (ROOT / "docs/installing.md").read_text("utf-8")
+        page = (ROOT / "docs/operating/installing.md").read_text("utf-8")
         (block,) = re.findall(r"^    tar .*\n(?:    .*\n)*", page, re.MULTILINE)
         unpack, *others = (line.strip() for line in block.splitlines())
         shutil.copy(self.path, self.root)

@@ -52,7 +52,8 @@ def chart_values():
 
 
 def documented_values():
-    return {name.partition(".")[0] for names, _ in markdown.rows("docs/kubernetes.md", "## Values")
+    return {name.partition(".")[0]
+            for names, _ in markdown.rows("docs/operating/kubernetes.md", "## Values")
             for name in markdown.names(names)}
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Each driver and ORM of docs/claims.md plays one table of cases, on the newest PostgreSQL."""
+"""Each driver and ORM of docs/invoices/claims.md plays one table of cases, on the newest
+PostgreSQL."""
 
 import asyncio
 import contextlib
@@ -324,7 +325,8 @@ class SqlAlchemy(Shop):
         self.session.rollback()
 
     def test_the_example_of_the_manual_stores_an_invoice(self):
-        page = (ROOT / "docs/claims.md").read_text("utf-8").partition("## Drivers and ORMs")[2]
+        page = (ROOT / "docs/invoices/claims.md").read_text("utf-8")
+        page = page.partition("## Drivers and ORMs")[2]
         exec(re.search("(?s)```python(.*?)```", page)[1], {  # pylint: disable=exec-used
             "Session": self.orm.Session, "engine": self.engine, "text": self.alchemy.text,
             "claims": claims, "invoices": self.series, "Invoice": self.model})

@@ -95,7 +95,7 @@ class Guard(Claims):
         self.assert_commits(1, 2)
 
     def test_the_manual_enters_an_old_invoice_and_lifts_nothing_else(self):
-        page = (ROOT / "docs/guard.md").read_text("utf-8")
+        page = (ROOT / "docs/invoices/guard.md").read_text("utf-8")
         self.cursor.execute("".join(re.findall(r"(?s)```sql\n(.*?)```", page)))
         self.assert_commits("INV-2019-00007")
         for half_of_a_dump in ("SET check_function_bodies = off",

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Installs both libraries outside the repository, and runs all code of docs/clients.md on them."""
+"""Installs both libraries outside the repository, and runs the manual's code on them."""
 
 import importlib.util
 import json
@@ -13,14 +13,16 @@ from pathlib import Path
 
 from support.harness import ProcessTest, absent, main
 from support.libraries import NODE_MODULES, output_of, require_node_modules
+from support.markdown import joined
 from support.node import ROOT, TICKETD
 from support.postgres import PROGRAMS, Postgres
 
-PAGE = (ROOT / "docs/clients.md").read_text("utf-8")
-PIP, NPM, INSTALL_CLAIMS, CREATE_TS, CREATE_PY = "".join(
-    re.findall(r"```sh\n(?!#)(.*?)```", PAGE, re.DOTALL)).splitlines()
-FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```",
-                        PAGE + (ROOT / "docs/guides/testing.md").read_text("utf-8"), re.DOTALL))
+PAGES = joined("docs/reference/libraries.md", "docs/locks/rules.md", "docs/invoices/libraries.md",
+               "docs/invoices/recipe.md", "docs/invoices/claims.md", "docs/invoices/testing.md")
+(PIP, NPM), (INSTALL_CLAIMS, CREATE_TS, CREATE_PY) = (
+    block.splitlines() for words in ("../ticketd/clients/python", "inside.invoices.create()")
+    for block in re.findall(r"```sh\n(.*?)```", PAGES, re.DOTALL) if words in block)
+FILES = dict(re.findall(r"```\w+\n(?:#|//|--) (\S+)\n(.*?)```", PAGES, re.DOTALL))
 GUARD = (ROOT / "clients/python/ticketd/guard.sql").read_text("utf-8")
 # The recipes replace the invoice of an earlier run, roll back drafts 3 and 4, and post draft 3.
 RESET = "TRUNCATE invoices; INSERT INTO invoices (id) VALUES (3), (4)"

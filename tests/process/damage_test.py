@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Damages one file of one node in each trial, and checks the promise of docs/recovery.md: no client
-gets a wrong answer, the others keep serving, and the node repairs itself.
+"""Damages one file of one node in each trial, and checks the promise of docs/operating/recovery.md:
+no client gets a wrong answer, the others keep serving, and the node repairs itself.
 
 A trial starts three nodes with cold caches and old data in every service. After the damage, an
 application repeats all of its requests at that node, while a bystander takes numbers at the others.

@@ -58,7 +58,7 @@ def wait_no_problem(find_problem):
 
 class RequestTable(unittest.TestCase):
     def test_the_table_has_every_route_and_every_command_for_data(self):
-        routes = [route for row in markdown.rows("docs/http-api.md")
+        routes = [route for row in markdown.rows("docs/reference/http.md")
                   for route in re.findall(r"`((?:GET|PUT|POST|DELETE) /\S*)`", row[0])]
         for route in [*routes, *reference.requests()]:
             self.assertTrue(any(reference.has_route(request.text, route)
@@ -67,7 +67,7 @@ class RequestTable(unittest.TestCase):
         sent = {words[0] for request in requests if isinstance(request, Redis)
                 for words in request.commands()}
         for heading in ("### Series", "### Tickets", "### Counters", "### Locks and scripts"):
-            rows = markdown.rows("docs/redis-api.md", heading)
+            rows = markdown.rows("docs/reference/redis.md", heading)
             documented = {name.split()[0] for row in rows for name in markdown.names(row[0])}
             self.assertTrue(documented, heading)
             # EVALSHA runs like EVAL. The other three touch only a connection or a node's cache.

@@ -3,7 +3,7 @@
 
 `ticketd recover` and `ticketd restore` make each sequence skip --forward numbers. They must count
 from the newest data that they can find: in directories, in backups and at running members. If a
-member of the old cluster comes back, it must be fenced. See docs/recovery.md.
+member of the old cluster comes back, it must be fenced. See docs/operating/recovery.md.
 
 The first three classes have fixed scenarios. RandomHistory runs disasters in random order: extend
 it with a `step_` method, or with a `resume_` method in support/series_application.py."""
@@ -265,8 +265,8 @@ class Floors(DisasterTest):
 
 
 class RandomHistory(DisasterTest):
-    """An operator follows docs/recovery.md through disasters in random order, but is careless with
-    the series. A `step_` method returns False if it is not possible at the moment."""
+    """An operator follows docs/operating/recovery.md through disasters in random order, but is
+    careless with the series. A `step_` method returns False if it is not possible at the moment."""
 
     def setUp(self):
         super().setUp()

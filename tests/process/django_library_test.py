@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The code of docs/django.md works in a new project, and so do the cases in django_programs/.
+"""The code of docs/invoices/django.md works in a new project, and so do the cases in
+django_programs/.
 
 To add a state of a document, add a row to django_programs/states.py."""
 
@@ -10,7 +11,8 @@ from support.django_project import PROGRAMS, DjangoProject
 from support.harness import main
 from support.node import ROOT
 
-PAGE = (ROOT / "docs/django.md").read_text("utf-8")
+PAGE = (ROOT / "docs/invoices/django.md").read_text("utf-8").partition(
+    "\n## Django on PostgreSQL\n")[0]
 MORE_SETTINGS = """
 DATABASES["second"] = {"ENGINE": "django.db.backends.postgresql", "NAME": "second"}
 DATABASES["small"] = {"ENGINE": "django.db.backends.sqlite3", "NAME": "small"}

@@ -90,13 +90,14 @@ def new_formats(series, count):
 def documented(page, row, nth=0):
     """Returns the nth number in a row of the table "Limits" on a page of the docs. `row` is the
     beginning of the row's first cell."""
-    value = next(value for name, value, *_ in markdown.rows(f"docs/{page}.md", "## Limits")
+    value = next(value for name, value, *_ in markdown.rows(page, "## Limits")
                  if name.startswith(row))
     return int(re.findall(r"\d+", value)[nth])
 
 
 redis_limit, http_limit, lock_limit, series_limit = (
-    functools.partial(documented, page) for page in ("redis-api", "http-api", "locks", "series"))
+    functools.partial(documented, f"docs/{page}.md")
+    for page in ("reference/redis", "reference/http", "locks/rules", "invoices/rules"))
 
 # Each row has a limit, followed by functions that return work of size n: a list of Redis commands,
 # or an HTTP request. In Redis commands, keys that begin with n are counters, and others are locks,

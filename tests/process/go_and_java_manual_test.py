@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the code of docs/go-and-java.md, and the commands for Go and Java of docs/examples.md.
+"""Runs the manual's code for Go and Java, and the commands of their examples.
 library_packages_test.py runs the commands that install the libraries."""
 
 import re
@@ -11,11 +11,12 @@ from support.compiled import go_program, java_program
 from support.harness import ProcessTest, absent, main
 from support.http_client import curl
 from support.libraries import output_of
-from support.markdown import names, rows
+from support.markdown import joined, names, rows
 from support.node import ROOT
 from support.packages import require
 
-PAGE = (ROOT / "docs/go-and-java.md").read_text("utf-8")
+PAGES = joined("docs/reference/libraries.md", "docs/ids/README.md", "docs/invoices/libraries.md",
+               "docs/locks/rules.md")
 # What the programs print when the page calls a function of the reader.
 PRINTED = {"insertOrder": r"1\n", "storeNumber": r"INV-2026-00001\n", "runJob": r"\d{16}\n"}
 GO = """package main
@@ -74,7 +75,7 @@ class Shop {
 
 
 def blocks(language):
-    return re.findall(f"```{language}\n(.*?)```", PAGE, re.DOTALL)
+    return re.findall(f"```{language}\n(.*?)```", PAGES, re.DOTALL)
 
 
 class Manual(ProcessTest):
@@ -96,7 +97,7 @@ class Manual(ProcessTest):
 
     def check(self, command):
         self.assertRegex(output_of(*command, TICKETD_NODES=self.node.url),
-                         f"^{''.join(line for call, line in PRINTED.items() if call in PAGE)}$")
+                         f"^{''.join(line for call, line in PRINTED.items() if call in PAGES)}$")
         self.assertEqual(404, curl(self.node.url + "lock/scheduler").status)
 
     def test_the_go_code_runs_and_releases_its_lock(self):
@@ -134,7 +135,7 @@ class Manual(ProcessTest):
                         ("take", "receipts", "first", "--date", "2026-03-31")):
             self.assert_exit(0, self.node.ticketd("series", *command))
         commands = {language: names(command)[0] for language, _, command in
-                    rows("docs/examples.md", "## Taking a number from your program")}
+                    rows("docs/invoices/libraries.md", "### Taking a number from your program")}
         for language, number in (("Go", "R-2026-0002\n"), ("Java", "R-2026-0003\n")):
             self.assertEqual(number, output_of(
                 "sh", "-c", commands[language], cwd=clone, HOME=self.directory, GOPROXY="off",

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the SQL of docs/guides/ids.md and docs/guides/election.md on PostgreSQL and MariaDB."""
+"""Runs the SQL of the guides for ids and for locks on PostgreSQL and MariaDB."""
 
 import importlib
 import importlib.util
@@ -16,7 +16,7 @@ from support.node import ROOT
 from support.packages import absent, require
 from support.postgres import Postgres
 
-IDS, ELECTION = "docs/guides/ids.md", "docs/guides/election.md"
+IDS, MOVING_IN, ELECTION = "docs/ids/README.md", "docs/ids/moving-in.md", "docs/locks/README.md"
 MARIADB = "/usr/sbin/mariadbd"
 
 
@@ -73,17 +73,18 @@ class PostgreSQL(unittest.TestCase):
     def assert_moves_and_widens(self, session, remove_default):
         run(session, remove_default)
         self.assert_takes_only_given_ids(session, 42001)
-        widen, = found_in(IDS, f"```sql\n-- {type(self).__name__}\n(.*?)```")
+        widen, = found_in(MOVING_IN, f"```sql\n-- {type(self).__name__}\n(.*?)```")
         run(session, widen)
         self.assert_takes_only_given_ids(session, 2**62)
 
     def test_a_column_with_a_foreign_key_loses_its_default_and_is_widened(self):
-        read, _ = statements_for("PostgreSQL, `serial`", IDS)
+        read, _ = statements_for("PostgreSQL, `serial`", MOVING_IN)
         for kind, numbering in (("`serial`", "serial"),
                                 ("identity", "int GENERATED ALWAYS AS IDENTITY")):
             session = self.shop("int", numbering)
             self.assertEqual([(3,)], run(session, read))
-            self.assert_moves_and_widens(session, statements_for(f"PostgreSQL, {kind}", IDS)[-1])
+            remove_default = statements_for(f"PostgreSQL, {kind}", MOVING_IN)[-1]
+            self.assert_moves_and_widens(session, remove_default)
 
     def test_a_leader_that_freezes_in_a_transaction_neither_blocks_nor_overwrites_the_next(self):
         tables, = found_in(ELECTION, "```sql\n(.*?)```")
@@ -132,7 +133,7 @@ class MariaDB(PostgreSQL):
             client_flag=getattr(self.driver.constants.CLIENT, flag))).cursor()
 
     def test_a_column_with_a_foreign_key_loses_its_default_and_is_widened(self):
-        read, remove_default = statements_for("MySQL, MariaDB", IDS)
+        read, remove_default = statements_for("MySQL, MariaDB", MOVING_IN)
         for integer in ("INT", "INT UNSIGNED", "BIGINT", "BIGINT UNSIGNED"):
             session = self.shop(integer, f"{integer} AUTO_INCREMENT")
             self.assertIn(" AUTO_INCREMENT=4 ", run(session, read)[0][1])

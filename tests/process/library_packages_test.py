@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Installs the libraries outside the checkout, with the commands of docs/clients.md and
-docs/go-and-java.md. The new programs in Go and Java then work through a failover."""
+"""Installs the libraries outside the checkout, with the commands of docs/reference/libraries.md.
+The new programs in Go and Java then work through a failover."""
 
 import json
 import re
@@ -18,7 +18,7 @@ from support.node import ROOT
 from support.offline import offline, require_package_managers
 from support.packages import require
 
-PAGE = (ROOT / "docs/clients.md").read_text("utf-8")
+PAGE = (ROOT / "docs/reference/libraries.md").read_text("utf-8")
 PIP, NPM = re.findall(r"^    (.* install \"git\+.*)", PAGE, re.MULTILINE)
 APPLICATION = """
     import { Client, errors } from "ticketd";
@@ -30,9 +30,9 @@ APPLICATION = """
     console.log(await client.sequence("ids").next(), refusal instanceof errors.TicketdError,
                 await client.series("s").take("a").catch((error) => error.name));"""
 
-INSTALL = (ROOT / "docs/go-and-java.md").read_text("utf-8").partition("\n## Install\n")[2]
+INSTALL = PAGE.partition("\n### Install for Go and Java\n")[2]
 GO_DOWNLOAD, GO_GIT, MAVEN_DOWNLOAD, MAVEN_GIT, DEPENDENCY = re.findall(
-    r"(?s)```(?:sh|xml)\n(.*?)```", INSTALL.partition("\n## ")[0])
+    r"(?s)```(?:sh|xml)\n(.*?)```", INSTALL.partition("\n##")[0])
 # For each line of their input, both programs print an id, their lock's number, and if they hold it.
 GO_FILES = {"go.mod": "module shop\n\ngo 1.19\n", "main.go": """
     package main

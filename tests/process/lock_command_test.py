@@ -75,7 +75,7 @@ class OneNode(LockTest):
 
     def test_the_cron_example_in_the_docs_keeps_a_short_job_from_running_twice(self):
         line = re.search(r"\* root ticketd lock \S+ (.*) -- ",
-                         (ROOT / "docs/locks.md").read_text("utf-8"))
+                         (ROOT / "docs/locks/command.md").read_text("utf-8"))
         answers = [self.run_locked(*line[1].split(), "--", "echo", "sent") for _ in range(2)]
         self.assertEqual([(0, "sent\n", ""), (NOT_TAKEN, "", "")],
                          [(answer.code, answer.out, answer.err) for answer in answers])

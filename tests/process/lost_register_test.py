@@ -11,7 +11,7 @@ from support.node import ROOT
 
 class Guide(ProcessTest):
     def test_a_cancellation_on_an_empty_cluster_waits_and_keeps_its_number(self):
-        guide = (ROOT / "docs/guides/recipe.md").read_text("utf-8")
+        guide = (ROOT / "docs/invoices/recipe.md").read_text("utf-8")
         shop = re.search(r"# shop\.py\n(.*?)```", guide, re.S)[1]
         real, empty = self.new_cluster(1), self.new_cluster(1)
 

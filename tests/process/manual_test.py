@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs the transcripts of the README and the manual: each command must print what the page shows.
 
-    manual_test.py Pages.test_docs_guides_restore      runs one page
+    manual_test.py Pages.test_docs_invoices_resume     runs one page
 
 The test has a private network, where the ports of the examples are free.
 """
@@ -23,7 +23,7 @@ NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
          for page in [*sorted(ROOT.glob("*.md")), *sorted(ROOT.glob("docs/**/*.md"))]}
-PAGES_IN_THE_CLONE = ("README.md", "docs/examples.md")
+PAGES_IN_THE_CLONE = ("README.md", "docs/invoices/libraries.md")
 EMPTY_NODE = Step("ticketd start --id 1 -P practice --redis-port 7000 --pid-file node.pid -d")
 PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "php": "php-redis",
             "sqlite3": "sqlite3"}
@@ -43,7 +43,7 @@ class Coverage(unittest.TestCase):
                      "    127.0.0.1:7000(TX)> EXEC", "    shop=# SELECT 1;",
                      "> ```console\n> $ ls\n> ```", "## Tryton\n```shell-session\n$ ls\n```"):
             page = f"```shell-session\n$ tested\n```\n{text}\n## Tryton"
-            self.assertEqual(1, len(commands_without_a_test("docs/claims.md", page)), text)
+            self.assertEqual(1, len(commands_without_a_test("docs/invoices/claims.md", page)), text)
 
     def test_every_transcript_has_a_test(self):
         found = [f"{name}: {command}" for name, text in PAGES.items()
@@ -130,7 +130,7 @@ class Retries(unittest.TestCase):
         files = [*ROOT.glob("*.md"), *(file for folder in ROOT.iterdir()
                                        if folder.name not in ("build", "tests", ".git")
                                        for file in folder.rglob("*") if file.is_file())]
-        self.assertIn(ROOT / "docs/first-cluster.md", files)
+        self.assertIn(ROOT / "docs/operating/cluster.md", files)
         self.assertEqual([], [(file, command) for file in files for command in
                               retries_without_a_key(file.read_text("utf-8", "replace"))])
 

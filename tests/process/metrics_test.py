@@ -48,7 +48,7 @@ def value(node, name, **labels):
 
 def families(text):
     """Returns name, type, labels and description of each metric, formatted as in
-    docs/metrics.md."""
+    docs/reference/metrics.md."""
     rows = []
     for family in FAMILY.finditer(text):
         labels = []
@@ -62,7 +62,7 @@ def families(text):
 
 def documented():
     return [(*markdown.names(name), *rest)
-            for name, *rest in markdown.rows("docs/metrics.md") if len(rest) == 3]
+            for name, *rest in markdown.rows("docs/reference/metrics.md") if len(rest) == 3]
 
 
 def is_live(node):
@@ -103,7 +103,8 @@ class Metrics(ProcessTest):
 
     def test_the_ten_metrics_to_watch_exist_and_have_alerts(self):
         marked = {markdown.names(row[0])[0]
-                  for row in markdown.rows("docs/metrics.md", "## Ten metrics to watch")}
+                  for row in markdown.rows("docs/operating/monitoring.md",
+                                           "### Ten metrics to watch")}
         self.assertEqual(10, len(marked))
         self.assertLessEqual(marked, {name for name, *_ in families(page(self.leader))})
         for name in marked:

@@ -167,9 +167,9 @@ class SeveralMachines(ProcessTest):
         begin()
         permissions = self.permissions()
         refusal = self.assert_exit(2, ticketd(*nodes[0].command_line()), REFUSAL).err
-        self.assertIn("docs/upgrading.md#close-the-cluster", refusal)
+        self.assertIn("docs/operating/upgrading.md#close-the-cluster", refusal)
         everybody = indented_lines(refusal)[-1]
-        self.assertIn(everybody + "`", (ROOT / "docs/upgrading.md").read_text("utf-8"))
+        self.assertIn(everybody + "`", (ROOT / "docs/operating/upgrading.md").read_text("utf-8"))
         with Load(nodes, clients=4) as load:
             self.switch_to_tls(load)
             self.access.write_text(everybody + "\n", "ascii")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The configurations in docs/proxies.md and docs/unix-sockets.md work with the real nginx and
+"""The configurations in docs/operating/proxies.md work with the real nginx and
 HAProxy: through restarts, with long waits for a lock, and without taking a number twice."""
 
 import json
@@ -14,7 +14,8 @@ from support.node import ROOT
 from support.proxies import DEFAULT_TIMEOUT_S, HaProxy, Nginx
 from support.scripted_server import ScriptedServer, response
 
-PAGE, SOCKET_PAGE = "docs/proxies.md", "docs/unix-sockets.md"
+PAGE = (ROOT / "docs/operating/proxies.md").read_text("utf-8")
+FOR_PORTS, _, FOR_SOCKETS = PAGE.partition("\n## Unix sockets\n")
 PROXIES = (Nginx, HaProxy)
 WAIT_MS_MAX = 3_600_000
 
@@ -29,7 +30,7 @@ class Proxies(ProcessTest):
     def start_nodes(self):
         """Starts three nodes with a --cluster list and the options on the page."""
         nodes = [self.cluster.add(number) for number in (1, 2, 3)]
-        settings = re.findall(r"^    (\w+) = (\S+)$", (ROOT / PAGE).read_text("utf-8"), re.M)
+        settings = re.findall(r"^    (\w+) = (\S+)$", FOR_PORTS, re.M)
         for node in nodes:
             node.options += ["--cluster", ",".join(each.peer for each in nodes),
                              "--http-socket", node.directory.parent / f"{node.id}.sock",
@@ -49,7 +50,7 @@ class Proxies(ProcessTest):
     def in_front_of(self, kind, addresses):
         return self.start_proxy(kind, re.sub(
             r"tickets-(\d)\.example:8000", lambda found: addresses[int(found[1]) - 1],
-            kind.documented(PAGE)))
+            kind.documented(FOR_PORTS)))
 
     def test_a_rolling_restart_under_load_fails_no_request(self):
         nodes = self.start_nodes()
@@ -110,7 +111,7 @@ class Proxies(ProcessTest):
         node = self.cluster.begin(1)[1]
         curl("-X", "PUT", node.url + "series/invoices")
         path, expected = re.search(r"\$ curl http://tickets.example:8080/(\S+)\n(.*\n)",
-                                   (ROOT / PAGE).read_text("utf-8")).groups()
+                                   FOR_PORTS).groups()
         for kind in PROXIES:
             proxy = self.in_front_of(kind, [node.http] * 3)
             self.assertEqual(expected, curl(proxy.url + path).text, kind.title)
@@ -127,14 +128,14 @@ class Proxies(ProcessTest):
 
     def test_the_proxies_allow_the_longest_wait_for_a_lock(self):
         for kind in PROXIES:
-            for page in (PAGE, SOCKET_PAGE):
-                minutes = re.search(kind.response_minutes, kind.documented(page))
-                self.assertGreater(int(minutes[1]) * 60_000, WAIT_MS_MAX, (kind.title, page))
+            for text in (FOR_PORTS, FOR_SOCKETS):
+                minutes = re.search(kind.response_minutes, kind.documented(text))
+                self.assertGreater(int(minutes[1]) * 60_000, WAIT_MS_MAX, kind.title)
 
     def test_a_waiter_outlasts_default_timeouts_and_leaves_the_queue_when_it_disconnects(self):
         nodes = self.start_nodes()
         proxies = [self.in_front_of(kind, [node.http for node in nodes]) for kind in PROXIES]
-        proxies += [self.start_proxy(kind, kind.documented(SOCKET_PAGE).replace(
+        proxies += [self.start_proxy(kind, kind.documented(FOR_SOCKETS).replace(
             "/run/ticketd/http.sock", f"{self.cluster.directory}/1.sock")) for kind in PROXIES]
         locks = [f"{nodes[0].url}lock/{number}" for number in range(len(proxies))]
 

@@ -58,7 +58,8 @@ class RecoveryOutput(SeriesTest):
             self.assertLessEqual(len(text.splitlines()), lines_max, text)
             self.assertRegex(text, "(?s)1 series with 2 numbers.*locks since.*Start the node.*"
                                    "paused.*creations.*imports and closings.*"
-                                   f"resume {self.name} FILE.*resume --all.*docs/guides/restore.md")
+                                   f"resume {self.name} FILE.*resume --all.*"
+                                   "docs/invoices/resume.md")
             self.assertNotRegex(text, f"Warning|found|ZooKeeper|{SEQUENCES}|{LOCKS}")
 
     def test_one_number_of_a_sequence_brings_its_lines(self):

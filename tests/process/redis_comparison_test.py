@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""ticketd answers like a real redis-server, or with an error that docs/redis-api.md explains.
+"""ticketd answers like a real redis-server, or with an error that docs/reference/redis.md explains.
 
 Both servers get the same random commands, transactions and scripts. Their replies must be equal,
 and so must their keys afterward. In Races, two clients send at once, and the outcome must be that

@@ -24,7 +24,7 @@ except ImportError:
 class Libraries(unittest.TestCase):
     def test_the_table_of_libraries_names_exactly_the_files_that_run_one(self):
         here = Path(__file__)
-        rows = markdown.rows("docs/moving-from-redis.md", "## Libraries")
+        rows = markdown.rows("docs/reference/redis-libraries.md", "## Libraries")
         self.assertEqual({here, *here.parent.glob("redis_programs/*.*")},
                          {here.parent / name for row in rows for name in markdown.names(row[2])})
 

@@ -36,7 +36,7 @@ def stats(node):
 
 
 def documented_stats():
-    rows = markdown.rows("docs/redis-api.md", "## RAFT.STATS")
+    rows = markdown.rows("docs/reference/redis.md", "## RAFT.STATS")
     return {name for row in rows for name in markdown.names(row[0])}
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Compares the entries of docs/series-api.md and docs/errors.md with the OpenAPI document and with
-the cases of refusals_test.py. Other tests compare those two with real nodes."""
+"""Compares the entries of docs/invoices/http.md and docs/errors.md with the OpenAPI document and
+with the cases of refusals_test.py. Other tests compare those two with real nodes."""
 
 import json
 import os

@@ -107,6 +107,7 @@ class Check(unittest.TestCase):
         for changes, wrong in (("", "lacks docs/errors.md"), ("new = ['docs/errors.md']", r"^\[]$"),
                                ("moved.'page.md' = ['docs/errors.md']", r"^\[]$"),
                                ("moved.'page.md' = ['nowhere.md']", "has not moved"),
+                               ("moved.'page.md#Gone' = ['docs/errors.md']", "has not moved"),
                                ("moved.'page.md' = []", "has not moved")):
             manual = made_up("$ true", changes, [reader])
             self.assertRegex(str(manual.wrong_entries(CHANGELOG)), wrong, changes)
@@ -115,6 +116,13 @@ class Check(unittest.TestCase):
         moved = "moved.'page.md' = ['docs/errors.md']\n"
         self.assertIn("but the page has", self.failure_of(made_up("$ false", moved)))
         self.assertEqual("", self.failure_of(made_up("$ false", moved + step("false", "true"))))
+
+    def test_a_section_can_move_without_the_rest_of_its_page(self):
+        first, second = (f"## {name}\n```console\n$ {name}\n```\n" for name in ("true", "false"))
+        manual = ReleasedManual({"page.md": f"# Page\n{first}{second}".encode()},
+                                "moved.'page.md#false' = ['docs/errors.md']", [])
+        self.assertEqual({"page.md": False, "docs/errors.md": True},
+                         {each.page: bool(manual.failure_of(each.case)) for each in manual.readers})
 
     def test_a_case_that_does_not_exist_fails(self):
         self.assertIn("test_gone", made_up("$ true").failure_of("manual.Pages.test_gone"))

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A cluster is fenced once it has met another that has changes which no operator has accepted.
 
-Each row of the table in "Two clusters with the same data" in docs/recovery.md has a case here or in
+Each row of the table in "All cases" in docs/operating/two-clusters.md has a case here or in
 keep_test.py. In all of them, the application checks that it gets no number twice."""
 
 import contextlib

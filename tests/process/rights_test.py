@@ -172,7 +172,7 @@ class EveryRequest(ProcessTest):
                              {command.split()[1] for command in COMMANDS
                               if command.startswith(name)})
 
-        documented = dict(markdown.rows("docs/redis-api.md", "## Permissions"))
+        documented = dict(markdown.rows("docs/reference/redis.md", "## Permissions"))
         self.assertEqual(set(markdown.names(documented["any of them"])),
                          {" ".join(command.split()[:2]) for command, needed in COMMANDS.items()
                           if needed == ANY})

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A take with `highest` is refused if the series has fallen behind its application, whatever the
-cause, and the operators learn of it. See docs/register.md#the-register-is-behind."""
+cause, and the operators learn of it. See docs/invoices/register.md#the-register-is-behind."""
 
 import json
 import shutil

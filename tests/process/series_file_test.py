@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""`ticketd series take --file` numbers all references of a file. See docs/cli.md."""
+"""`ticketd series take --file` numbers all references of a file. See
+docs/invoices/billing-run.md."""
 
 import json
 

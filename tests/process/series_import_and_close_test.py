@@ -3,7 +3,7 @@
 
 The first test gives each kind of series a random past, and restores a backup from the middle of it.
 For another kind, add a row to KINDS. For another event, add a step to History. The other tests give
-`import` and `close` files that they must complete or refuse. See docs/register.md."""
+`import` and `close` files that they must complete or refuse. See docs/invoices/register.md."""
 
 import hashlib
 import itertools

@@ -3,7 +3,8 @@
 
 A careful user runs the command that the first attempt prints, and must get the old system's exact
 register. A careless one makes random mistakes, and only `highest` protects them. For another kind
-of export, add a row to SHAPES. For another mistake, extend blunder(). See docs/register.md."""
+of export, add a row to SHAPES. For another mistake, extend blunder(). See
+docs/invoices/moving-in.md."""
 
 import csv
 import hashlib

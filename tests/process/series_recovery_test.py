@@ -3,7 +3,7 @@
 
 The tests restore a backup that lacks the last numbers, and give lists of documents to `ticketd
 series resume`. A list that contradicts the register or looks incomplete must change nothing. After
-a complete one, the series must continue after its highest number. See docs/guides/restore.md.
+a complete one, the series must continue after its highest number. See docs/invoices/resume.md.
 
 For another bad list, extend the first test. series_check_and_resume_test.py tries random lists."""
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A future period does not stop a running series, and the operator learns which periods are open or
-shut. See docs/register.md#shut-periods."""
+shut. See docs/invoices/moving-in.md#shut-periods."""
 
 import calendar
 

@@ -213,7 +213,7 @@ class TenYears(ProcessTest):  # pylint: disable=too-many-instance-attributes
             f"It lacks {issued + void} numbers, {void} voids, a format and the closing of 2020.")
 
     def resume(self):
-        """Follows docs/guides/restore.md, and finishes the interrupted quarter."""
+        """Follows docs/invoices/resume.md, and finishes the interrupted quarter."""
         self.reformat(THIRD_FORMAT)
         say("Closed again with its CSV:\n" + self.close(2020, self.files / "2020.csv"))
         listed = self.export(invoices.restored)

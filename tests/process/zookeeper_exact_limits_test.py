@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A ZooKeeper client can use each limit of docs/zookeeper-api.md in full, and no more.
+"""A ZooKeeper client can use each limit of docs/reference/zookeeper.md in full, and no more.
 
 Sizes: each request that a limit applies to is sent exactly at the limit, where it must succeed, and
 just above it, where it must get the documented error. For another limit, add a test.

@@ -1,4 +1,4 @@
-// Checks docs/redis-api.md against the program.
+// Checks docs/reference/redis.md against the program.
 #include <doctest/doctest.h>
 
 #include <set>
@@ -15,7 +15,7 @@
 namespace ticketd::redis {
 namespace {
 
-std::string page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/redis-api.md"); }
+std::string page() { return markdown::read(TICKETD_SOURCE_DIR "/docs/reference/redis.md"); }
 
 std::string limit(const std::string& text, const std::string& name) {
   return markdown::row(text, name).at(1);
@@ -27,7 +27,7 @@ std::string seconds(std::chrono::milliseconds time) {
   return std::to_string(time.count() / 1000) + " s";
 }
 
-TEST_CASE("docs/redis-api.md lists exactly the program's commands") {
+TEST_CASE("docs/reference/redis.md lists exactly the program's commands") {
   std::set<std::string> named;
   for (const std::string& command : markdown::names(markdown::section(page(), "## Commands"))) {
     named.insert(command.substr(0, command.find(' ')));
@@ -39,7 +39,7 @@ TEST_CASE("docs/redis-api.md lists exactly the program's commands") {
   CHECK(difference(named, known) == "");
 }
 
-TEST_CASE("docs/redis-api.md lists the error replies that clients recognize") {
+TEST_CASE("docs/reference/redis.md lists the error replies that clients recognize") {
   const std::string text = page();
   for (const std::string_view words :
        {kWrongArguments, kNoLeader, kNoScript, std::string_view("MOVED SLOT HOST:PORT"),
@@ -51,7 +51,7 @@ TEST_CASE("docs/redis-api.md lists the error replies that clients recognize") {
   }
 }
 
-TEST_CASE("docs/redis-api.md lists every limit with its value") {
+TEST_CASE("docs/reference/redis.md lists every limit with its value") {
   const std::string text = page();
   const Options options;
   const serve::Limits& limits = options.limits;

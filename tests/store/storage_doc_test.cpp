@@ -1,4 +1,4 @@
-// Checks that the examples in docs/internals/storage.md are exactly the bytes that the program
+// Checks that the examples of formats in the manual are exactly the bytes that the program
 // writes.
 #include <doctest/doctest.h>
 
@@ -202,9 +202,9 @@ Stored stored() {
 
 }  // namespace
 
-TEST_CASE("docs/internals/storage.md shows the bytes that the program writes") {
-  const std::string page =
-      read_text(std::string(TICKETD_SOURCE_DIR) + "/docs/internals/storage.md");
+TEST_CASE("the manual shows the bytes that the program writes") {
+  const std::string page = read_text(TICKETD_SOURCE_DIR "/docs/internals/formats.md") +
+                           read_text(TICKETD_SOURCE_DIR "/docs/internals/storage.md");
   REQUIRE_FALSE(page.empty());
   const Stored in_lmdb = stored();
   const std::map<std::string, std::string> expected = {

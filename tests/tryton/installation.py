@@ -19,7 +19,7 @@ WAITERS = "FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"  # posting
 
 def manual(words):
     """Returns the block of commands that has these words."""
-    section = (ROOT / "docs/claims.md").read_text("utf-8").partition("## Tryton\n")[2]
+    section = (ROOT / "docs/invoices/claims.md").read_text("utf-8").partition("## Tryton\n")[2]
     [block] = [each for each in re.findall(r"(?s)```sh\n(.*?)\n```", section) if words in each]
     return block
 

@@ -1,4 +1,4 @@
-// What each command does with each kind of line. docs/lists.md explains it to users.
+// What each command does with each kind of line. docs/invoices/lists.md explains it to users.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-"""Makes a table refuse any change of a stored number or its reference. See docs/guard.md.
+"""Makes a table refuse any change of a stored number or its reference. See docs/invoices/guard.md.
 
     guard.install(cursor, "invoices")
 

@@ -80,7 +80,7 @@ BEGIN
             MESSAGE = format('ticketd: %I must be unique within a series, but the partition key '
                              'of %s allows no such index. Guard each partition instead',
                              name, documents),
-            HINT = 'Numbers are then unique only within a partition. See docs/guard.md';
+            HINT = 'Numbers are then unique only within a partition. See docs/invoices/guard.md';
     ELSIF NOT FOUND THEN
         RAISE invalid_table_definition USING
             MESSAGE = format('ticketd: %I must be unique within a series. Run: '

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/operating/kubernetes.md.
 
 # 3, 5 or 7. Change it with `helm upgrade`, never with `kubectl scale`.
 replicas: 3

@@ -210,7 +210,8 @@ std::optional<Outcome> refuse_if_behind(Edits& edits, const OpenSeries& series,
                                                       : "the register has no number";
   }
   refusal.message +=
-      ". New numbers could repeat old ones: see \"The register is behind\" in docs/register.md";
+      ". New numbers could repeat old ones: see \"The register is behind\" in "
+      "docs/invoices/register.md";
   return refusal;
 }
 

@@ -43,7 +43,7 @@ struct SlowLog {
   asio::io_context loop;
   SlowRequests slow{loop};
   const Clock::time_point came = Clock::now();
-  /// The times of the example in docs/operations.md.
+  /// The times of the example in docs/operating/monitoring.md.
   const metrics::EntryTimes entry{came + 3ms, came + 793ms, came + 808ms, came + 808ms};
   const metrics::EntryTimes* answering = &entry;
 };

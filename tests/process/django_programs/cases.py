@@ -1,4 +1,5 @@
-"""Tests of ticketd.django. django_library_test.py runs them in the project of docs/django.md."""
+"""Tests of ticketd.django. django_library_test.py runs them in the project of
+docs/invoices/django.md."""
 # pylint: disable=import-error,no-name-in-module,too-few-public-methods
 
 import contextlib

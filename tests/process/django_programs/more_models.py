@@ -1,4 +1,4 @@
-"""django_library_test.py adds these to the models of docs/django.md."""
+"""django_library_test.py adds these to the models of docs/invoices/django.md."""
 # pylint: disable=import-error,no-name-in-module,too-few-public-methods
 
 from django.db import models

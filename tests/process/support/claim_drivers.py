@@ -1,4 +1,4 @@
-"""Plays a transaction with claims through a driver for Python, as docs/claims.md shows it.
+"""Plays a transaction with claims through a driver for Python, as docs/invoices/claims.md shows it.
 drivers/claims_driver.mjs does the same for Node.js. Both find the database as psql does.
 
 A step is a statement, the word "job", a take, or a list of steps that overlap."""
@@ -13,7 +13,8 @@ from support.claiming import claims, ticketd
 
 # For each driver: the call, and the source of its first argument.
 MANUAL = {driver: (call.strip("`"), argument.strip("`"))
-          for drivers, call, argument in markdown.rows("docs/claims.md", "## Drivers and ORMs")
+          for drivers, call, argument in markdown.rows("docs/invoices/claims.md",
+                                                       "## Drivers and ORMs")
           for driver in drivers.split(", ")}
 
 

@@ -23,10 +23,10 @@ ORDER_BYTES = 8
 UNFINISHED = "SELECT id FROM invoices WHERE state IN ('draft', 'final') ORDER BY id"
 
 
-def session(heading):
-    """Returns each command below this heading of docs/examples.md, with its output."""
-    page = (EXAMPLES.parent / "docs/examples.md").read_text("utf-8")
-    section = re.search(rf"^(#+) {heading}\n(.*?)^(##|\1) ", page, re.M | re.S)[2]
+def session(page, heading):
+    """Returns each command below this heading of a page, with its output."""
+    text = (EXAMPLES.parent / page).read_text("utf-8")
+    section = re.search(rf"^(#+) {heading}\n(.*?)(^(##|\1) |\Z)", text, re.M | re.S)[2]
     blocks = "".join(re.findall(r"^```shell-session\n(.*?)^```$", section, re.M | re.S))
     steps = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", blocks, re.M)
     assert len(steps) > 4, steps

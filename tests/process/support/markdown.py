@@ -5,6 +5,10 @@ import re
 from support.node import ROOT
 
 
+def joined(*pages):
+    return "".join((ROOT / page).read_text("utf-8") for page in pages)
+
+
 def rows(page, heading=None):
     """Returns the cells of each row in the tables of a page, without their headers. A heading such
     as "## Limits" selects the tables between it and the next heading."""

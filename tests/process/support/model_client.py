@@ -178,7 +178,7 @@ class ModelClient:
                 continue
             words, label = step.words(), step.operation_label
             if wrapper == "EVAL" and _fits_script(step):
-                # docs/metrics.md counts every script under "lock".
+                # docs/reference/metrics.md counts every script under "lock".
                 words, label = ["EVAL", SCRIPT, 0, *words], "lock"
             error = step.outcome.redis_error
             exchanges.append((step, words, f"-{error}" if error else step.expected_reply()))

@@ -7,7 +7,7 @@ import subprocess
 
 from support import isolation
 from support.http_client import Connection, NotConnected
-from support.node import ROOT, Log
+from support.node import Log
 from support.pace import wait_until
 
 PATH = f"{os.environ['PATH']}:/usr/sbin"
@@ -32,8 +32,7 @@ class Proxy:
         return shutil.which(cls.command[0], path=PATH)
 
     @classmethod
-    def documented(cls, page):
-        text = (ROOT / page).read_text("utf-8")
+    def documented(cls, text):
         return re.search(rf"^{cls.title}:$(.*?)^\S", text, re.MULTILINE | re.DOTALL)[1]
 
     def __init__(self, directory, configuration):

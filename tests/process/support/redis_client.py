@@ -96,8 +96,8 @@ class Connection:
 
 
 class Follower:
-    """Sends requests to the leader as docs/redis-api.md recommends: it follows -MOVED, and tries
-    the next node if a connection is refused."""
+    """Sends requests to the leader as docs/reference/redis.md recommends: it follows -MOVED, and
+    tries the next node if a connection is refused."""
 
     def __init__(self, nodes):
         self._endpoints = [(node.host, node.redis_port) for node in nodes]

@@ -1,4 +1,4 @@
-"""Reads the entries of docs/errors.md and docs/series-api.md."""
+"""Reads the entries of docs/errors.md and docs/invoices/http.md."""
 
 import re
 from collections import namedtuple
@@ -31,12 +31,12 @@ def refusals():
 def requests():
     """Returns the entries by their routes, such as "GET /series/{name}"."""
     found = {}
-    for heading, text in sections("docs/series-api.md", "##"):
+    for heading, text in sections("docs/invoices/http.md", "##"):
         if route := re.match(r"\n    (\w+ /\S+)\n", text):
-            (safe, _, redis, _), *rows = markdown.rows("docs/series-api.md", f"## {heading}")
+            (safe, _, redis, _), *rows = markdown.rows("docs/invoices/http.md", f"## {heading}")
             parameters = [name for row in rows for name in markdown.names(row[0])]
             found[route[1]] = Request(safe == "yes", redis.strip("`"), parameters,
-                                      re.findall(r"`\]\(errors\.md#(.*?)\)", text))
+                                      re.findall(r"`\]\(\.\./errors\.md#(.*?)\)", text))
     assert found, "the page has no entries"
     return found
 

@@ -41,6 +41,12 @@ def files_of(commit: str) -> dict[str, bytes]:
         return {each.name: file.read() for each in tar if (file := tar.extractfile(each))}
 
 
+def sections(file: str, content: bytes) -> list[tuple[str, bytes]]:
+    """Cuts a file before each `##` heading, and names those parts FILE#HEADING."""
+    top, *parts = re.split(rb"(?m)^(?=## )", content)
+    return [(file, top), *((f"{file}#{part.splitlines()[0][3:].decode()}", part) for part in parts)]
+
+
 def upgrade_steps(changelog: str) -> list[str]:
     """Returns the steps in the newest entry of the changelog, each as one line without emphasis."""
     newest = changelog.split("\n## ")[1]
@@ -62,8 +68,9 @@ class ReleasedManual:
                       for file, texts in step["edit"].items() for old, new in texts.items()]
         assert not tables, f"expected only `new`, `moved` and `step`, but found {tables}"
         self.readers = [
-            *(Reader(page, f"manual.Pages.{case_name(page)}") for file, text in files.items()
-              if file.endswith(".md") and steps(text.decode()) for page in self._places(file)),
+            *(Reader(page, f"manual.Pages.{case_name(page)}")
+              for page, text in self._placed([]).items()
+              if page.endswith(".md") and steps(text.decode())),
             *(each for each in readers if each.page not in new_pages)]
 
     def wrong_entries(self, changelog: str) -> list[str]:
@@ -75,10 +82,12 @@ class ReleasedManual:
                 wrong.append(f'no single step of "Before you upgrade" begins with "{edit.step}"')
             if not edit.old or edit.old.encode() not in self._files.get(edit.file, b""):
                 wrong.append(f'the released {edit.file} lacks the text "{edit.old}"')
+        released = {*self._files, *(name for file, content in self._files.items()
+                                    for name, _ in sections(file, content))}
         wrong += [f"{page} has not moved to {places}" for page, places in self._moved.items()
-                  if page not in self._files or places in ([], [page])
+                  if page not in released or places in ([], [page])
                   or not all((ROOT / each).is_file() for each in places)]
-        present = {page for file in self._files for page in self._places(file)}
+        present = self._placed([])
         return wrong + [f"the release lacks {each.page}: add it to `moved` or `new`"
                         for each in self.readers if each.page not in present]
 
@@ -101,13 +110,23 @@ class ReleasedManual:
 
     def is_needed(self, edit: Edit) -> bool:
         """Returns true if a case fails without the edit. For an example, it may be any case."""
+        before, after = self._placed([]), self._placed([edit])
         readers = [each for each in self.readers
-                   if each.page in self._places(edit.file) or not edit.file.endswith(".md")]
+                   if before.get(each.page) != after.get(each.page)
+                   or not edit.file.endswith(".md")]
         return any(self.failure_of(each.case, without=edit) for each in readers)
 
-    def _places(self, file: str) -> list[str]:
-        """Returns the paths at which today's tests look for a released file."""
-        return self._moved.get(file, [file])
+    def _placed(self, edits: list[Edit]) -> dict[str, bytes]:
+        """Returns the edited files by the paths at which today's tests look for them."""
+        placed: dict[str, bytes] = {}
+        for file, content in self._files.items():
+            for edit in edits:
+                if edit.file == file:
+                    content = content.replace(edit.old.encode(), edit.new.encode())
+            for name, text in sections(file, content):
+                for place in self._moved.get(name, self._moved.get(file, [file])):
+                    placed[place] = placed.get(place, b"") + text
+        return placed
 
     def _fill(self, tree: Path, edits: list[Edit]) -> None:
         """The tests are copied, because they find the pages from their own real path."""
@@ -115,13 +134,8 @@ class ReleasedManual:
             if part.name not in (*RELEASED, "tests", ".git") and part.suffix != ".md":
                 (tree / part.name).symlink_to(part)
         shutil.copytree(ROOT / "tests/process", tree / "tests/process")
-        for file, content in self._files.items():
-            for edit in edits:
-                if edit.file == file:
-                    content = content.replace(edit.old.encode(), edit.new.encode())
-            for place in self._places(file):
-                (tree / place).parent.mkdir(parents=True, exist_ok=True)
-                with (tree / place).open("ab") as output:  # several pages may have become one
-                    output.write(content)
-                (tree / place).chmod(0o755)  # some examples are programs
+        for place, content in self._placed(edits).items():
+            (tree / place).parent.mkdir(parents=True, exist_ok=True)
+            (tree / place).write_bytes(content)
+            (tree / place).chmod(0o755)  # some examples are programs
         tree.chmod(0o755)  # PostgreSQL runs as another user

@@ -16,7 +16,7 @@ namespace ticketd::sim {
 
 /// The clients take, wait for, renew, release, watch and abandon locks at any member, with plain
 /// requests and with transactions. Each client computes how long it holds a lock as described in
-/// docs/locks.md, and no other client may get the lock during that time. Holders write to a
+/// docs/locks/rules.md, and no other client may get the lock during that time. Holders write to a
 /// resource that is fenced by lock numbers. Like paused processes, they sometimes keep writing
 /// after their lock has expired. Owned by the lock workload.
 class LockClients {

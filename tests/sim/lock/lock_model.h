@@ -40,7 +40,7 @@ class LockModel {
 
   /// Number of grants, number of grants to queued waiters, and number of expired locks.
   std::uint64_t granted = 0, served = 0, expired = 0;
-  /// True if a repeated release must succeed for as long as docs/locks.md promises.
+  /// True if a repeated release must succeed for as long as docs/locks/rules.md promises.
   bool remembers_releases = false;
   /// The leader's wall clock in the entry that is being applied.
   std::uint64_t wall_clock_ms = 0;

@@ -1,4 +1,5 @@
-// Prints and reads the texts of numbers for the model of series, as docs/series.md describes them.
+// Prints and reads the texts of numbers for the model of series, as docs/invoices/rules.md
+// describes them.
 #pragma once
 
 #include <cstdint>

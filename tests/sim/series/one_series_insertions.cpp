@@ -58,7 +58,8 @@ bool OneSeriesModel::is_before_migration(const std::string& label,
          });
 }
 
-/// For older entries, follows "Periods that older releases have shut" in docs/upgrading.md.
+/// For older entries, follows "Periods that older releases have shut" in
+/// docs/operating/upgrading.md.
 std::vector<OneSeriesModel::Migration> OneSeriesModel::migrations(
     const series::LogEntry& entry) const {
   if (migrations_) return *migrations_;

@@ -1,4 +1,4 @@
-// The rules of docs/series.md that concern a single series.
+// The rules of docs/invoices/rules.md that concern a single series.
 #pragma once
 
 #include <cstdint>

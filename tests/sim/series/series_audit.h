@@ -16,9 +16,9 @@
 namespace ticketd::sim {
 
 /// Applies each committed entry to a SeriesModel, and collects the outcomes that each open request
-/// may have. It also checks the promises of docs/series.md without the model. Two changes that a
-/// member may repeat must differ, for example in their user. Every function throws a Violation if a
-/// check fails.
+/// may have. It also checks the promises of docs/invoices/rules.md without the model. Two changes
+/// that a member may repeat must differ, for example in their user. Every function throws a
+/// Violation if a check fails.
 class SeriesAudit {
  public:
   /// Call this before a member receives the request. Returns an id for answered().

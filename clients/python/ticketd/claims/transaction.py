@@ -22,7 +22,7 @@ Send = Callable[[list[Take]], list[Document]]
 _NO_TRANSACTION = ("a claim needs a transaction. Begin one, or turn autocommit off. "
                    "Use its connection, and not a pool")
 _TOO_OLD = ("the claims of this database are missing or too old, or this role may not use them. "
-            "Run: ticketd-claims install, and grant the rights that docs/claims.md lists")
+            "Run: ticketd-claims install, and grant the rights that docs/invoices/claims.md lists")
 
 # The transaction's id, and whether the role can use format 2. A restored dump of format 1 leaves
 # the functions, but takes away the fifth column, taken_as.

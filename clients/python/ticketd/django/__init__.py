@@ -1,1 +1,3 @@
-"""Numbers for Django's models. Add "ticketd.django" to INSTALLED_APPS, and see docs/django.md."""
+"""Numbers for Django's models. Add "ticketd.django" to INSTALLED_APPS.
+
+See docs/invoices/django.md."""

@@ -31,7 +31,7 @@
 {{- else if and .Values.newCluster (not .Release.IsInstall) }}
 {{- fail "newCluster=true is only for the first installation. If it stayed, your pipeline would repeat all numbers after this namespace is lost. Remove it from your values, and upgrade with --set newCluster=false" }}
 {{- else if and .Release.IsInstall (kindIs "invalid" .Values.newCluster) (not $claims) }}
-{{- fail "is this the first installation? If no number was ever issued, add --set newCluster=true, this one time. If the volumes or the namespace were lost, add --set newCluster=false, and restore a backup: see docs/guides/restore.md" }}
+{{- fail "is this the first installation? If no number was ever issued, add --set newCluster=true, this one time. If the volumes or the namespace were lost, add --set newCluster=false, and restore a backup: see docs/invoices/resume.md" }}
 {{- else if and $previous .Values.newCluster (not $claims) }}
 {{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
 {{- else if and $claims (ne $previous $replicas) (or .Values.maintenance (not $isRunning)) }}

@@ -1,6 +1,6 @@
-"""A model of a Redis connection that runs one command at a time, written from docs/redis-api.md.
-pipelines_test.py uses it. An error is its first word, such as "-ERR". A tuple lists several correct
-replies."""
+"""A model of a Redis connection that runs one command at a time, written from
+docs/reference/redis.md. pipelines_test.py uses it. An error is its first word, such as "-ERR". A
+tuple lists several correct replies."""
 
 from binascii import crc_hqx
 from collections import defaultdict

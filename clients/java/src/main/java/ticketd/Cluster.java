@@ -88,7 +88,7 @@ public final class Cluster {
     return nodes.get((preference.first() + distance) % nodes.size());
   }
 
-  /** Follows the rules under "When to ask another node" in docs/examples.md. */
+  /** Follows the rules under "When to ask another node" in docs/reference/libraries.md. */
   Reply ask(Request request) throws TicketdException, InterruptedException {
     final int size = nodes.size();
     var failures = new Failures(size);
