@@ -6,6 +6,7 @@ To add a way to write, add a row and a method to django_programs/writes.py."""
 
 from support.django_project import PROGRAMS, DjangoProject
 from support.harness import main
+from support.mariadb import mariadb
 
 SQLITE = '{"ENGINE": "django.db.backends.sqlite3", "NAME": "small"}'
 WITH_ADMIN = """
@@ -53,6 +54,26 @@ OTHER_NAMES = """\
     class Meta:
         db_table = "Bills"
 """
+ON_MARIADB = """
+import pymysql
+pymysql.install_as_MySQLdb()
+INSTALLED_APPS += ["ticketd.django"]
+MIGRATION_MODULES = {"shop": None}
+DATABASES["default"] = {"ENGINE": "django.db.backends.mysql", "NAME": "shop"}
+"""
+ISSUE = """
+import datetime
+from django.core.management import call_command
+from shop.models import Invoice, Series
+
+call_command("migrate", run_syncdb=True, verbosity=0)
+for Invoice.series in (Series("plain"), Series("dated", format="é{day}.{number}/{yy}",
+                                               restart="yearly")):
+    call_command("ticketd", "job")
+    for date in ["2025-01-01"] * 11 + ["2024-03-31"] * 9 + ["2024-04-01"]:
+        Invoice(date=date).issue()
+    print(*(Invoice(date=datetime.date(year, 1, 1)).newest_number() for year in (2024, 2026)))
+"""
 
 
 class Tables(DjangoProject):
@@ -85,6 +106,17 @@ class Tables(DjangoProject):
             self.assertEqual(count, len(list(self.directory.glob("shop/migrations/0*.py"))))
         for using in ("default", "small"):
             self.shell(f"python3 manage.py migrate shop zero --database {using}")
+
+
+class OtherDatabases(DjangoProject):
+    def test_mariadb_finds_the_newest_number_without_the_indexes(self):
+        socket = self.enterContext(mariadb())
+        self.node.start()
+        self.append("settings.py", f'{ON_MARIADB}DATABASES["default"]["HOST"] = {socket!r}\n')
+        self.append("shop/models.py", MODEL)
+        self.append("issue.py", f"import django\ndjango.setup()\n{ISSUE}")
+        done = self.shell("python3 issue.py")
+        self.assertEqual(("21 21\né01.10/24 é01.11/25\n", ""), (done.stdout, done.stderr))
 
 
 if __name__ == "__main__":

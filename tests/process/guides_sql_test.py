@@ -2,22 +2,16 @@
 """Runs the SQL of the guides for ids and for locks on PostgreSQL and MariaDB."""
 
 import importlib
-import importlib.util
 import re
-import subprocess
-import tempfile
 import unittest
-from pathlib import Path
 
-from support import isolation
-from support.harness import main, wait_until
+from support.harness import main
+from support.mariadb import mariadb
 from support.markdown import names, rows
 from support.node import ROOT
-from support.packages import absent, require
 from support.postgres import Postgres
 
 IDS, MOVING_IN, ELECTION = "docs/ids/README.md", "docs/ids/moving-in.md", "docs/locks/README.md"
-MARIADB = "/usr/sbin/mariadbd"
 
 
 def found_in(page, pattern):
@@ -109,22 +103,8 @@ class PostgreSQL(unittest.TestCase):
 class MariaDB(PostgreSQL):
     @classmethod
     def setUpClass(cls):
-        # pylint: disable=consider-using-with
-        require(MARIADB, "mariadb-server-core")
-        if not importlib.util.find_spec("pymysql"):
-            raise unittest.SkipTest(absent("python3-pymysql"))
+        cls.socket = cls.enterClassContext(mariadb())
         cls.driver = importlib.import_module("pymysql")
-        directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ticketd-test-")))
-        (directory / "shop").mkdir()
-        cls.socket, log = str(directory / "socket"), directory / "log"
-        # Without accounts, the server needs no system tables. It ignores --user unless it is root.
-        server = cls.enterClassContext(subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", MARIADB, "--no-defaults", f"--datadir={directory}",
-             f"--socket={cls.socket}", "--skip-networking", "--skip-grant-tables", "--user=root",
-             "--innodb-log-file-size=4M"], stderr=cls.enterClassContext(log.open("w"))))
-        cls.addClassCleanup(server.kill)
-        isolation.started.add(server.pid)
-        wait_until(lambda: "ready for connections" in log.read_text("utf-8"), log.read_text, 60)
 
     def connect(self):
         flag, = found_in(ELECTION, r"the flag `(\w+)`")

@@ -201,7 +201,7 @@ class Cases(TransactionTestCase):
         for text, restart, newest, *others in (
                 ("{number}", None, "10", "8", "old 77"),
                 ("A{number:3}", None, "A1000", "A999"),
-                ("A{number:3}", None, "A020", "A019", "B100"),
+                ("A{number:3}", None, "A020", "A019", "B100", "A000018"),
                 ("{number}/{yy}", None, "10/24", "9/24", "500/23", "11/25"),
                 ("{day}.{month}.{year}+{number:3}", "yearly", "01.02.2024+002", "31.03.2024+001"),
                 ("{yy}{month}-{number}", "monthly", "2403-2", "2402-100"),

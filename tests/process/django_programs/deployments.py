@@ -13,6 +13,7 @@ from unittest import mock
 
 import django
 from django.apps import apps
+from django.core import checks
 from django.core.management import CommandError, call_command
 from django.db import DatabaseError, IntegrityError, connections, migrations, models
 from django.db.migrations.loader import MigrationLoader
@@ -173,6 +174,21 @@ class Both:  # pylint: disable=too-few-public-methods
             self.deploy([NO_INDEX, migrations.RenameModel("Fee", "Former"),
                          create(apps.get_model("shop", "Fee"))])
             self.assertEqual((before, ""), (indexes(), self.warnings))
+
+        def test_a_check_names_the_step_for_a_missing_index_even_of_an_unmanaged_model(self):
+            def hints():
+                return [each.hint for each in checks.run_checks(databases=[self.using])
+                        if each.id == "ticketd.W002"]
+            self.assertEqual([], hints())
+            model = define()
+            model.series = library.Series("Fee", per="branch", format="{number}/{yy}")
+            self.assertEqual([f"Run: python manage.py migrate --database {self.using}"], hints())
+            model._meta.managed = False  # pylint: disable=protected-access,no-member
+            self.deploy()
+            for statement in hints()[0].splitlines()[1:]:
+                self.sql(statement)
+            self.deploy([WRITE])
+            self.assertEqual([], hints())
 
         def test_any_name_of_a_table_gets_and_loses_its_guard(self):
             for index, name in enumerate(self.unusual_names):

@@ -1,67 +1,102 @@
 """Keeps the indexes of _newest.py on the tables of models.
 
-They follow from the formats, which migrations do not record. So `migrate` creates them, as it does
-the guard. Without them, a take is as safe, but reads the whole table."""
+They follow from the formats, which migrations do not record. So `migrate` builds those that the
+model determines, and the job those for a format that only ticketd or a new tenant has. Without
+them, a take is as safe, but reads all rows of its series."""
 # Django's _meta is public.
 # pylint: disable=protected-access
 
+import contextlib
 import hashlib
+from collections.abc import Iterable
 from typing import Any
 
-from django.db import connections
+from django.db import connections, router, transaction
 from django.db.models import Index
 
 from ticketd.django import _newest, guard
+from ticketd.django.series import Series
 
 _PREFIX = "ticketd_newest_"
-# Lists the table's indexes by their plain name, and by their name for DROP INDEX.
+_RECENT_ROWS = 100
+# Lists the table's usable indexes by their plain name, and by their name for DROP INDEX.
 _OF_TABLE = {
     "postgresql": """SELECT relname, oid::regclass::text FROM pg_index JOIN pg_class
-                     ON oid = indexrelid WHERE indrelid = to_regclass(%s)""",
+                     ON oid = indexrelid WHERE indrelid = to_regclass(%s) AND indisvalid""",
     "sqlite": """SELECT name, name FROM sqlite_master
                  WHERE type = 'index' AND tbl_name = %s COLLATE NOCASE"""}
+_IN_SCHEMA = """SELECT own.oid::regclass::text FROM pg_class own JOIN pg_class tab
+                USING (relnamespace) WHERE own.relname = %s AND tab.oid = to_regclass(%s)"""
+_IN_PROGRESS = """SELECT pid FROM pg_stat_progress_create_index
+                  WHERE relid = to_regclass(%s) AND datname = current_database()"""
 
 
 def update(model: Any, using: str) -> None:
-    """Creates the indexes that the formats of the model need, and drops those of other formats."""
-    if not _can_be_indexed(model, using):
+    """Builds the indexes for all tenants. Drops the others, unless only ticketd knows a format."""
+    if not is_managed(model, using) or not _has_columns(model, using):
         return
-    wanted = _wanted(model, using, _tenants(model, using).order_by().distinct())
-    stored = _stored(model, using)
-    with connections[using].cursor() as cursor:
-        for name in stored.keys() - wanted.keys():
-            cursor.execute(f"DROP INDEX {stored[name]}")
-        for name in wanted.keys() - stored.keys():
-            if connections[using].vendor == "postgresql":  # a renamed table may have kept the name
-                cursor.execute("""SELECT own.oid::regclass::text FROM pg_class own JOIN pg_class tab
-                                  USING (relnamespace)
-                                  WHERE own.relname = %s AND tab.oid = to_regclass(%s)""",
-                               [name, guard.table_of(model, using)])
-                for [former] in cursor.fetchall():
-                    cursor.execute(f"DROP INDEX {former}")
-            index = Index(*model.series.fields, *map(_newest.column, wanted[name]), name=name)
-            cursor.execute(str(index.create_sql(model, connections[using].schema_editor())))
+    series = _series(model, _tenants(model, using).order_by().distinct())
+    if model.series.has_format():
+        stored = _stored(model, using)
+        for name in stored.keys() - _wanted(model, using, series).keys():
+            _run(using, f"DROP INDEX {stored[name]}")
+    for statement in missing(model, using, series):
+        _run(using, statement)
 
 
-def are_missing(model: Any, using: str) -> bool:
-    """Of all tenants, this looks only at that of the last row, so that it stays cheap."""
-    return _can_be_indexed(model, using) and bool(
-        _wanted(model, using, _tenants(model, using).order_by("-pk")[:1]).keys() -
-        _stored(model, using).keys())
+def recent_series(model: Any, using: str) -> list[Series]:
+    """Of all tenants, this returns only those of the last rows, so that it stays cheap.
+    Returns nothing if the table cannot be indexed."""
+    if not _has_columns(model, using):
+        return []
+    return _series(model, _tenants(model, using).order_by("-pk")[:_RECENT_ROWS])
 
 
-def drop_all_in_sqlite(using: str) -> None:
-    """SQLite cannot drop a column that an index names, and Django does not know these indexes."""
-    with connections[using].cursor() as cursor:
-        cursor.execute("SELECT name FROM sqlite_master WHERE type = 'index' AND name GLOB %s",
-                       [f"{_PREFIX}*"])
-        for [name] in cursor.fetchall():
-            cursor.execute(f"DROP INDEX IF EXISTS {name}")
+def missing(model: Any, using: str, series: Iterable[Series]) -> list[str]:
+    """Returns the statements that build the missing indexes for these series."""
+    wanted, statements = _wanted(model, using, series), []
+    for name in sorted(wanted.keys() - _stored(model, using).keys()) if wanted else ():
+        if connections[using].vendor == "postgresql":
+            # A renamed table or an interrupted build may have kept the name.
+            statements += [f"DROP INDEX {former}" for [former] in
+                           _run(using, _IN_SCHEMA, name, guard.table_of(model, using))]
+        index = Index(*model.series.fields, *map(_newest.column, wanted[name]), name=name)
+        statements.append(str(index.create_sql(model, connections[using].schema_editor())))
+    return statements
 
 
-def _can_be_indexed(model: Any, using: str) -> bool:
+def build(model: Any, using: str, statements: list[str]) -> None:
+    """Runs the result of missing() while the application writes. Two jobs may overlap."""
+    connection = connections[using]
+    is_concurrent = connection.vendor == "postgresql" and connection.get_autocommit()
+    if is_concurrent and _run(using, _IN_PROGRESS, guard.table_of(model, using)):
+        return
+    with contextlib.nullcontext() if is_concurrent else transaction.atomic(using):
+        for each in statements:
+            _run(using, each.replace("INDEX", "INDEX CONCURRENTLY", 1) if is_concurrent else each)
+
+
+def advice(statements: list[str]) -> str:
+    return "As the owner of the table, run:" + "".join(f"\n{each};" for each in statements)
+
+
+def is_managed(model: Any, using: str) -> bool:
+    return bool(model._meta.managed and router.allow_migrate_model(using, model))
+
+
+def drop_in_sqlite(models: Iterable[Any], using: str) -> None:
+    """SQLite cannot drop a column that an index names, and Django does not know these indexes.
+    Those of unmanaged models stay, because `migrate` would not build them again."""
+    kept = {name for model in models if not is_managed(model, using)
+            for name in _stored(model, using)}
+    for [name] in _run(using, "SELECT name FROM sqlite_master WHERE type = 'index'"):
+        if name.startswith(_PREFIX) and name not in kept:
+            _run(using, f"DROP INDEX IF EXISTS {name}")
+
+
+def _has_columns(model: Any, using: str) -> bool:
     """`migrate` may have stopped before the migration that adds the table or its columns."""
-    return bool(model._meta.managed) and guard.columns_of(model, using) >= set(_columns(model))
+    return guard.columns_of(model, using) >= set(_columns(model))
 
 
 def _columns(model: Any) -> list[str]:
@@ -72,14 +107,26 @@ def _tenants(model: Any, using: str) -> Any:
     return model.all_documents(using).values_list(*model.series.fields, flat=True)
 
 
-def _wanted(model: Any, using: str, tenants: Any) -> dict[str, _newest.Columns]:
+def _series(model: Any, tenants: Any) -> list[Series]:
+    """Reads the tenants only if their formats can differ."""
+    if not model.series.fields or model.series.is_fixed():
+        return [model.series]
+    return [model.series, *map(model.series.for_value, set(tenants))]
+
+
+def _wanted(model: Any, using: str, series: Iterable[Series]) -> dict[str, _newest.Columns]:
     """Returns the columns of each index by its name, which changes with them."""
     table = (guard.table_of(model, using), _columns(model))
     return {_PREFIX + hashlib.sha256(repr((table, index)).encode()).hexdigest()[:16]: index
-            for index in model.series.indexes(tenants)}
+            for index in {index for each in series for index in each.indexes()}}
 
 
 def _stored(model: Any, using: str) -> dict[str, str]:
+    rows = _run(using, _OF_TABLE[connections[using].vendor], guard.table_of(model, using))
+    return {name: whole for name, whole in rows if name.startswith(_PREFIX)}
+
+
+def _run(using: str, statement: str, *parameters: str) -> list[Any]:
     with connections[using].cursor() as cursor:
-        cursor.execute(_OF_TABLE[connections[using].vendor], [guard.table_of(model, using)])
-        return {name: whole for name, whole in cursor.fetchall() if name.startswith(_PREFIX)}
+        cursor.execute(statement, parameters or None)
+        return list(cursor.fetchall()) if cursor.description else []

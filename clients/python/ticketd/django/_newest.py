@@ -11,7 +11,11 @@ is shared by the whole format: the counter and the label are cut, and the other 
     R{period}-{number}                  Rnorth-10    Rnorth-             R-
 
 The database computes the keys, so they cover each row, whoever has written it. A query has the same
-result without its index. The SQL works in PostgreSQL and in SQLite, and accepts any text.
+result without its index. The SQL works in PostgreSQL and in SQLite, and accepts any text. Other
+databases get no keys, and read all rows.
+
+No index can serve all formats: 2601 shares its period with 2602 in {yy}{number}, but with 2701 in
+{number}{yy}. So each layout has its own indexes.
 """
 
 import datetime
@@ -21,8 +25,9 @@ import string
 from collections.abc import Collection, Sequence
 from typing import Any
 
-from django.db import NotSupportedError
-from django.db.models import Case, CharField, F, Func, When
+from django.db import connections
+from django.db.models import Case, CharField, DecimalField, F, Func, When
+from django.db.models.functions import Cast, Length, Substr
 
 from ticketd.django.guard import VENDORS
 
@@ -50,9 +55,6 @@ class OfNumber(Func):  # pylint: disable=abstract-method
         super().__init__("number", template=f"({sql})", output_field=CharField())
 
     def as_sql(self, compiler: Any, connection: Any, *_: Any, **options: Any) -> Any:
-        """Another database could read `||` as OR, find no number, and so drop `highest`."""
-        if connection.vendor not in VENDORS:
-            raise NotSupportedError("ticketd's models need PostgreSQL or SQLite")
         greatest = "max(" if connection.vendor == "sqlite" else "greatest("
         template = self.extra["template"].replace("greatest(", greatest)
         return super().as_sql(compiler, connection, template=template, **options)
@@ -75,8 +77,10 @@ class Search:
 
     def indexes(self) -> list[Columns]:
         """Returns the index of periods. If the format has periods, that of the format follows."""
-        from_counter = f"substr({_TEXT}, {self._starts[self._parts.index(_COUNTER)]} + 1)"
-        of_period = (self._without(self._varying), _LENGTH, from_counter)
+        place = self._parts.index(_COUNTER)
+        # An earlier format may have had more leading zeros.
+        counter = f"ltrim({_between(*self._starts[place:place + 2])}, '0')"
+        of_period = (self._without(self._varying), f"length({counter})", counter)
         if not self._shared:
             return [of_period]
         zeroed = self._without([_LABEL] if self._fixed_counter else [_LABEL, _COUNTER])
@@ -89,14 +93,21 @@ class Search:
         printed = self._printed(date, label)
         key = "".join(text for part, text in zip(self._parts, printed) if part not in self._varying)
         of_period, *of_format = self.indexes()
-        found = (_last(table, of_period, key, self._pattern(printed, self._shared))
+        place = self._parts.index(_COUNTER)
+        before, after = len("".join(printed[:place])), len("".join(printed[place + 1:]))
+        counter = Cast(Substr("number", before + 1, Length("number") - before - after),
+                       DecimalField(max_digits=38, decimal_places=0))
+        found = (_last(table, of_period, key, self._pattern(printed, self._shared), counter)
                  for table in tables)
-        counter = len("".join(printed[:self._parts.index(_COUNTER)]))
-        newest = max(found, key=lambda text: (len(text), text[counter:]))
-        zeroed = re.sub("[1-9]", "0", "".join(self._printed(date, "")))
-        earlier = (_last(table.filter(date__lte=date), index, zeroed, self._pattern(printed, ()))
-                   for index in of_format for table in tables)
-        return newest or next(filter(None, earlier), "")
+        if numbers := list(filter(None, found)):
+            return max(numbers, key=lambda text: int(text[before:len(text) - after]))
+        return self._of_earlier_day(tables, date, of_format[0]) if of_format else ""
+
+    def _of_earlier_day(self, tables: Sequence[Any], date: datetime.date, index: Columns) -> str:
+        printed = self._printed(date, "")
+        key, pattern = re.sub("[1-9]", "0", "".join(printed)), self._pattern(printed, ())
+        found = (_last(table.filter(date__lte=date), index, key, pattern) for table in tables)
+        return next(filter(None, found), "")
 
     def _printed(self, date: datetime.date, label: str) -> list[str]:
         """Returns the text of each part. That of the counter is zeros, or empty if it can grow."""
@@ -106,7 +117,8 @@ class Search:
 
     def _pattern(self, printed: list[str], given: Collection[str]) -> str:
         """Returns a regular expression for the numbers that have the given parts as printed."""
-        free = {_COUNTER: "[0-9]+", _LABEL: ".+", "{year}": "[0-9]{4}",
+        counter = self._fixed_counter.replace("0", "[0-9]") or "[0-9]+"
+        free = {_COUNTER: counter, _LABEL: ".+", "{year}": "[0-9]{4}",
                 **dict.fromkeys(("{yy}", "{month}", "{day}"), "[0-9]{2}")}
         return "^" + "".join(free[part] if part in free and part not in given else re.escape(text)
                              for part, text in zip(self._parts, printed)) + "$"
@@ -157,7 +169,7 @@ def column(sql: str) -> Any:
 
 def of_last_row(table: Any) -> str:
     """Returns the number of the last row that has one, in any format, or ""."""
-    return _last(table, NUMBERED_ROWS, "numbered", "")
+    return _last(table, NUMBERED_ROWS, "numbered", ".")
 
 
 def _between(start: str, end: str) -> str:
@@ -165,13 +177,17 @@ def _between(start: str, end: str) -> str:
     return f"substr({_TEXT}, {start} + 1, greatest({end} - ({start}), 0))"
 
 
-def _last(table: Any, index: Columns, key: str, pattern: str) -> str:
-    """Returns the last number in the index that has this key, and matches the pattern."""
+def _last(table: Any, index: Columns, key: str, pattern: str, order: Any = None) -> str:
+    """Returns the last number in the index that has this key, and matches the pattern. In other
+    databases, the pattern alone selects the rows, and `order` replaces that of the index."""
     first, *others = map(column, index)
+    if connections[table.db].vendor in VENDORS:
+        table = table.alias(ticketd_key=first).filter(ticketd_key=key)
+    elif order:
+        others = [order]
     # PostgreSQL would expect a bare pattern to match few rows, and so read and sort all of them.
     # It expects almost no value to be null.
     match = Case(When(number__regex=pattern, then="number"))
-    numbers = (table.alias(ticketd_key=first, ticketd_match=match)
-               .filter(ticketd_key=key, ticketd_match__isnull=False)
+    numbers = (table.alias(ticketd_match=match).filter(ticketd_match__isnull=False)
                .order_by(*(each.desc() for each in others)).values_list("number", flat=True))
     return numbers.first() or ""

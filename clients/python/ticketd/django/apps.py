@@ -30,6 +30,7 @@ class TicketdConfig(AppConfig):
             self.prepare_connection(connection)
         checks.register(check_setting, "ticketd")
         checks.register(self.models_module.check_guards)
+        checks.register(_check_indexes, checks.Tags.database)
         # A receiver without a sender would slow down the deletions of all other models.
         for model in apps.get_models():
             if issubclass(model, self.models_module.Numbered):
@@ -44,7 +45,7 @@ class TicketdConfig(AppConfig):
 
     def before_migrations(self, using: str, plan: Any = (), **_: Any) -> None:
         if plan and connections[using].vendor == "sqlite":
-            _indexes.drop_all_in_sqlite(using)
+            _indexes.drop_in_sqlite(self.models_module.numbered_models(), using)
         models = [model for model in self._migrated(using) if isinstance(model.guard, bool)]
         models = guard.accessible(models, using)
         if models and plan and connections[using].vendor in guard.VENDORS:
@@ -93,6 +94,20 @@ class TicketdConfig(AppConfig):
 
     def _guarded(self) -> list[Any]:
         return [model for model in self.models_module.numbered_models() if model.guard is True]
+
+
+def _check_indexes(databases: Any = None, **_: Any) -> list[Any]:
+    warnings = []
+    for using in databases or ():
+        for model in apps.get_app_config("ticketd").models_module.numbered_models():
+            # This runs before the migrations, which a tenant's format may need.
+            with contextlib.suppress(Exception), transaction.atomic(using):
+                if missing := _indexes.missing(model, using, _indexes.recent_series(model, using)):
+                    hint = (f"Run: python manage.py migrate --database {using}"
+                            if _indexes.is_managed(model, using) else _indexes.advice(missing))
+                    warnings.append(checks.Warning("The table lacks an index, so takes are slow.",
+                                                   hint=hint, obj=model, id="ticketd.W002"))
+    return warnings
 
 
 @contextlib.contextmanager

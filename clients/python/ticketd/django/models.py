@@ -73,10 +73,10 @@ class Numbered(models.Model):
         if not self.date:
             raise errors.conflict("date-missing", "the document has no date")
         series, tables = series_of(self), self._tables_of_series()
-        newest = series.newest_number(tables, self.date, self.number_period())
-        if newest or series.has_format():
-            return newest
-        return series.completed().newest_number(tables, self.date, self.number_period())
+        # Even plain digits may have another format in ticketd, such as {number}{yy}.
+        found = (each.newest_number(tables, self.date, self.number_period())
+                 for each in dict.fromkeys((series.completed(), series)))
+        return next(filter(None, found), "")
 
     def issue(self, using: str | None = None) -> bool:
         """Saves a new document or a draft, and has it numbered. Returns false, and saves nothing,

@@ -3,7 +3,7 @@
 import contextlib
 import datetime
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -11,9 +11,6 @@ from ticketd import errors
 from ticketd.cluster import Request
 from ticketd.django import _newest
 from ticketd.django.conf import client
-
-# For a format that `migrate` cannot know. These indexes serve most formats that end in the counter.
-_USUAL = _newest.Search("{year}-{number}", "yearly").indexes()
 
 
 class Series:
@@ -27,7 +24,7 @@ class Series:
         self.fields = (per,) if per else ()
         self.definition = {"format": "{number}", **definition}
         self._given = definition
-        if per and callable(self.definition["format"]):
+        if per and self._has_function():
             return  # only the results of for_value() have a format
         text = self.definition["format"]
         if not re.search(r"\{number(:\d+)?\}", text):
@@ -42,17 +39,7 @@ class Series:
 
     def names(self) -> list[str]:
         """Asks ticketd, because a rollback may have left the only number of a series."""
-        if not self.fields:
-            return [self.name]
-        names = []
-        query = {"prefix": f"{self.name}:"}
-        while True:
-            page = client().cluster.ask(Request("GET", f"/series?{urlencode(query)}",
-                                                lambda it: "series" in it)).json
-            names += [each["name"] for each in page["series"]]
-            if page["next"] is None:
-                return names
-            query["after"] = page["next"]
+        return [each["name"] for each in self._listed()] if self.fields else [self.name]
 
     def create(self) -> None:
         """Sends only the parts that the model names. With `per`, takes create the series."""
@@ -66,16 +53,26 @@ class Series:
     def has_format(self) -> bool:
         return "format" in self._given
 
+    def is_fixed(self) -> bool:
+        """Returns true if the model names the format, and all tenants have the same."""
+        return self.has_format() and not self._has_function()
+
     def completed(self) -> "Series":
         """Returns the series with the format that ticketd has, if the model names none."""
         if not self.has_format():
             with contextlib.suppress(errors.NoSeries, errors.Forbidden, errors.NoToken):
-                shown = client(for_worker=True).cluster.ask(Request(
+                return _of_reply(client(for_worker=True).cluster.ask(Request(
                     "GET", f"/series/{quote(self.name, safe='')}?limit=1",
-                    lambda it: "format" in it)).json
-                return Series(self.name, format=shown["format"],
-                              restart=shown.get("restart", "never"))
+                    lambda it: "format" in it)).json)
         return self
+
+    def in_ticketd(self) -> list["Series"]:
+        """Returns the series of all tenants as ticketd has them, if their formats may differ."""
+        if not self.fields or self.is_fixed():
+            return [self.completed()]
+        with contextlib.suppress(errors.Forbidden, errors.NoToken):
+            return list(map(_of_reply, self._listed()))
+        return []
 
     def can_be_created(self, documents: Any) -> bool:
         """The default format is only a guess if the last stored number has another one."""
@@ -86,11 +83,24 @@ class Series:
         period. In a new period, returns the last number of the latest earlier day, or ""."""
         return self._search.newest(tables, date, period or "")
 
-    def indexes(self, tenants: Iterable[object]) -> set[_newest.Columns]:
-        """Returns the indexes that takes need. If the format depends on the field `per`, returns
-        those for these values, and the likely ones for a new value."""
-        if not self.has_format():
-            return {*_USUAL, _newest.NUMBERED_ROWS}
-        if callable(self._given["format"]) or callable(self._given.get("restart")):
-            return set(_USUAL).union(*(self.for_value(each).indexes(()) for each in tenants))
-        return set(self._search.indexes())
+    def indexes(self) -> list[_newest.Columns]:
+        if self._has_function():
+            return []
+        return [*self._search.indexes(), *([] if self.has_format() else [_newest.NUMBERED_ROWS])]
+
+    def _has_function(self) -> bool:
+        return callable(self._given.get("format")) or callable(self._given.get("restart"))
+
+    def _listed(self) -> Iterator[dict[str, Any]]:
+        query = {"prefix": f"{self.name}:"}
+        while True:
+            page = client().cluster.ask(Request("GET", f"/series?{urlencode(query)}",
+                                                lambda it: "series" in it)).json
+            yield from page["series"]
+            if page["next"] is None:
+                return
+            query["after"] = page["next"]
+
+
+def _of_reply(shown: dict[str, Any]) -> Series:
+    return Series(shown["name"], format=shown["format"], restart=shown.get("restart", "never"))

@@ -53,18 +53,36 @@ class Command(BaseCommand):
         elif action == "uncancel":
             _uncancel(_of_one_series(tables, series, action), series, options["numbers"])
         else:
-            self._settle(tables, options, [fault for table in tables if action == "job"
-                                           for fault in self._finish(*table, series)])
+            of_job = tables if action == "job" else []
+            faults = [fault for table in of_job for fault in self._finish(*table, series)]
+            faults += self._settle(tables, options)
+            for table in of_job:  # last, because a build waits for all older transactions
+                self._index(*table)
+            if faults:
+                raise CommandError("\n".join(faults))
+
+    def _index(self, model: type[Numbered], using: str) -> None:
+        missing = []
+        with contextlib.suppress(Exception):  # a take reports an outage, or a format that fails
+            if recent := _indexes.recent_series(model, using):
+                missing = _indexes.missing(model, using, recent + model.series.in_ticketd())
+        if not missing:
+            return
+        reason = "Django does not manage the table"
+        if _indexes.is_managed(model, using):
+            try:
+                _indexes.build(model, using, missing)
+                return
+            except DatabaseError as error:
+                reason = str(error).partition("\n")[0]
+        self.stderr.write(f"the table of {model.__name__} lacks an index, so takes are slow "
+                          f"({reason}). {_indexes.advice(missing)}")
 
     def _finish(self, model: type[Numbered], using: str, series: str | None) -> Iterator[str]:
         """Yields a message for each failure. One bad document must not hold up the others."""
         if model.guard is True and not guard.is_installed(model, using):
             self.stderr.write(f"the table of {model.__name__} lacks its guard. "
                               f"Run: python manage.py migrate --database {using}")
-        with contextlib.suppress(Exception):  # a take reports a tenant whose format fails
-            if _indexes.are_missing(model, using):
-                self.stderr.write(f"the table of {model.__name__} lacks an index, so takes are "
-                                  f"slow. Run: python manage.py migrate --database {using}")
         try:
             # In a migration or in AppConfig.ready(), this would make `migrate` depend on ticketd.
             if not model.series.fields and model.series.can_be_created(model.all_documents(using)):
@@ -103,7 +121,7 @@ class Command(BaseCommand):
             yield (f"{name}: {refusal}. To fail only once, the job needs the table "
                    f"{refusals.TABLE}: run `migrate`, and grant SELECT, INSERT and DELETE on it")
 
-    def _settle(self, tables: list[Table], options: dict[str, Any], faults: list[str]) -> None:
+    def _settle(self, tables: list[Table], options: dict[str, Any]) -> Iterator[str]:
         claimed: dict[str, list[Series]] = {}
         for model, using in tables:
             if issubclass(model, NumberedInTransaction):
@@ -113,11 +131,9 @@ class Command(BaseCommand):
         for using, series in claimed.items():
             try:
                 if self._run_claims(using, series, options):
-                    faults.append(f"database {using}: some numbers are not settled")
+                    yield f"database {using}: some numbers are not settled"
             except (Error, DatabaseError) as error:
-                faults.append(f"database {using}: " + str(error).partition("\n")[0])
-        if faults:
-            raise CommandError("\n".join(faults))
+                yield f"database {using}: " + str(error).partition("\n")[0]
 
     def _run_claims(self, using: str, series: list[Series], options: dict[str, Any]) -> int:
         given = argparse.Namespace(**options)
