@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """`ticketd series take --file` numbers all references of a file. See
-docs/invoices/billing-run.md."""
+docs/invoices/lists.md#a-file-of-references."""
 
 import json
 
