@@ -134,12 +134,12 @@ class Manual(ProcessTest):
         for command in (("create", "receipts", "--format", "R-{year}-{number:4}"),
                         ("take", "receipts", "first", "--date", "2026-03-31")):
             self.assert_exit(0, self.node.ticketd("series", *command))
-        commands = {language: names(command)[0] for language, _, command in
-                    rows("docs/invoices/libraries.md", "### Taking a number from your program")}
+        commands = {re.search(r"\w+", language)[0]: names(command)[0]
+                    for language, command in rows("docs/invoices/libraries.md", "## Examples")}
         for language, number in (("Go", "R-2026-0002\n"), ("Java", "R-2026-0003\n")):
-            self.assertEqual(number, output_of(
-                "sh", "-c", commands[language], cwd=clone, HOME=self.directory, GOPROXY="off",
-                TICKETD_NODES=self.node.url, ref=language))
+            command = f"{commands[language]} receipts {language} 2026-03-31 R-2026-0001"
+            self.assertEqual(number, output_of("sh", "-c", command, cwd=clone, HOME=self.directory,
+                                               GOPROXY="off", TICKETD_NODES=self.node.url))
 
 
 if __name__ == "__main__":
