@@ -70,17 +70,17 @@ std::string command_line(const CommandRow& row) {
 namespace {
 
 constexpr const char* kOverview =
-    R"(Usage: ticketd [COMMAND] [OPTIONS]      Invoice numbers, sequences and locks.
+    R"(Usage: ticketd [COMMAND] [OPTIONS]      Ids, locks and invoice numbers.
 
-Numbers and locks                       Nodes and members
-  series     number documents             (none)    run the node in --path
-  next       take the next number         start     start a new cluster
-  get        print the last number        join      join a cluster
-  list       list the named sequences     status    show a node and its cluster
-  export     print all sequences          transfer  make a member the leader
-  import     move sequences forward       remove    remove a member
-  lock       run a command with a lock    leave     remove and erase this node
-  unlock     release anybody's lock       upgrade   use the newest log format
+Ids, locks and invoices                 Nodes and members
+  next       take the next id             (none)    run the node in --path
+  get        print the last id            start     start a new cluster
+  list       list the named sequences     join      join a cluster
+  export     print all sequences          status    show a node and its cluster
+  import     move sequences forward       transfer  make a member the leader
+  lock       run a command with a lock    remove    remove a member
+  unlock     release anybody's lock       leave     remove and erase this node
+  series     number invoices              upgrade   use the newest log format
 
 Tools                                   Data
   key        create a cluster key         backup    back up a running cluster
@@ -91,7 +91,7 @@ Tools                                   Data
   version    print the version            drop      destroy a node's data
   help       explain a command            keep      let a fenced cluster go on
 Example:  ticketd start --id 1 -P one    runs a cluster of one node, in ./one
-          ticketd next rows              takes a number, in a second terminal
+          ticketd next rows              takes an id, in a second terminal
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.
 )";
 
@@ -127,8 +127,7 @@ std::string_view help_notes() { return kNotes; }
 std::string help() { return kOverview; }
 
 std::string help_all() {
-  std::string out =
-      "ticketd: a cluster that numbers invoices, and also has sequences and locks.\n\nUsage:\n";
+  std::string out = "ticketd: a cluster that issues ids, locks and invoice numbers.\n\nUsage:\n";
   for (const CommandRow& row : command_rows()) {
     append_line(out, "  " + command_line(row), row.text);
   }

@@ -123,7 +123,7 @@ std::string options() {
 
 std::string man_page() {
   std::string out =
-      head("TICKETD", "1", "ticketd \\- invoice numbers, sequences and locks from a cluster");
+      head("TICKETD", "1", "ticketd \\- ids, locks and invoice numbers from a cluster");
   out += ".SH SYNOPSIS\n" + bold("ticketd") + " [" + italic("command") + "] [" + italic("options") +
          "]\n.SH DESCRIPTION\n" + prose(kAbout) + ".SH COMMANDS\n";
   for (const CommandRow& row : command_rows()) {

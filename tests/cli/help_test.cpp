@@ -92,6 +92,36 @@ TEST_CASE("no line of the help is longer than 100 columns") {
   }
 }
 
+TEST_CASE("the help states the accepted range of every option that has limits") {
+  for (const OptionRow& row : kOptions) {
+    const Accepted& accepts = row.accepts;
+    // The largest number of a series is among the limits in docs/invoices/rules.md.
+    if (accepts.most >= series::kNumberMax) continue;
+    const std::uint64_t unit = std::string_view(row.value) == "S" ? load::kSecond : 1;
+    const std::string most = std::to_string(accepts.most / unit);
+    const std::string least =
+        accepts.least < unit && accepts.least > 0 ? "0.001" : std::to_string(accepts.least / unit);
+    const std::string range = " " + least + " to " + most, text = std::string(row.text) + " ";
+    CAPTURE(text);
+    const std::size_t at = text.find(range);
+    REQUIRE(at != std::string::npos);
+    CHECK(text.find_first_not_of("0123456789", at + range.size()) == at + range.size());
+  }
+}
+
+TEST_CASE("the help ends the text of an option with its default") {
+  std::string text = help_all();
+  const std::string wrap = "\n" + std::string(32, ' ');
+  for (std::size_t at = text.find(wrap); at != std::string::npos; at = text.find(wrap, at)) {
+    text.replace(at, wrap.size(), " ");
+  }
+  for (const OptionRow& row : kOptions) {
+    if (row.fallback == nullptr) continue;
+    CAPTURE(row.name);
+    CHECK(text.find(std::string(row.text) + " [" + row.fallback + "]\n") != std::string::npos);
+  }
+}
+
 TEST_CASE("the default of every option is a valid value") {
   for (const OptionRow& row : kOptions) {
     if (row.fallback == nullptr || row.value == nullptr) {
