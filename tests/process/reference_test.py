@@ -55,9 +55,9 @@ class Entries(unittest.TestCase):
             opening = "**A number may" if entry.status == 504 else "**No number was taken"
             self.assertTrue(entry.text.startswith(opening), name)
 
-    def test_each_refusal_of_series_has_a_transcript(self):
-        self.assertEqual({"conflict"},
-                         {name for name in OF_SERIES if "\n\n```console" not in MANUAL[name].text})
+    def test_each_refusal_of_series_has_a_transcript_or_quotes_its_message(self):
+        self.assertEqual({"conflict"}, {name for name in OF_SERIES if not MANUAL[name].words
+                                        and "\n\n```console" not in MANUAL[name].text})
 
 
 class CommandLine(RefusalTest):

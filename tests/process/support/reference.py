@@ -22,7 +22,7 @@ def refusals():
     found = {}
     for name, text in sections("docs/errors.md", "###"):
         (status, prefix, retry, values), = re.findall(FACTS, text, re.M)
-        words = "".join(re.findall("The message has the words `(.*?)`", text))
+        words = "".join(re.findall(r"message\s+says\s+`(.*?)`", text))
         found[name] = Refusal(int(status), prefix, retry != "no", markdown.names(values), words,
                               text.strip())
     return found
