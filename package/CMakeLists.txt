@@ -41,7 +41,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.fish
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ticketd.conf ${dashboard}
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 # The manual keeps the layout of the repository, so that its links and its examples work.
-install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../LICENSE ../go.work
+install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../SECURITY.md ../LICENSE ../go.work
         DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY ../docs ../examples ../clients ../contrib DESTINATION ${CMAKE_INSTALL_DOCDIR}
         USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE PATTERN target EXCLUDE)

@@ -28,6 +28,7 @@ COMMON = {"bin/ticketd", "share/man/man1/ticketd.1.gz", "share/man/man5/ticketd.
           "lib/systemd/system/ticketd-backup.service", "lib/systemd/system/ticketd-backup.timer",
           "share/doc/ticketd/README.md", "share/doc/ticketd/LICENSE", "share/doc/ticketd/go.work",
           "share/doc/ticketd/CHANGELOG.md", "share/doc/ticketd/CONTRIBUTING.md",
+          "share/doc/ticketd/SECURITY.md",
           *(f"share/doc/ticketd/{path.relative_to(ROOT)}"
             for folder in ("docs", "examples", "clients", "contrib")
             for path in (ROOT / folder).rglob("*")
