@@ -1,5 +1,6 @@
 #include "replica/awaited_numbers.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -38,8 +39,13 @@ std::vector<series::LastNumber> last_numbers(const RecoveryPlan& plan, const std
   return all;
 }
 
-bool has_reached(const RecoveryPlan& plan, const series::StoredSeries& stored,
-                 const series::LastNumber& last) {
+/// Returns true if the series has issued the number, or awaits it already.
+bool knows(const RecoveryPlan& plan, const series::StoredSeries& stored,
+           const series::LastNumber& last) {
+  const auto covers = [&last](const series::LastNumber& each) {
+    return each.period == last.period && each.number >= last.number;
+  };
+  if (std::ranges::any_of(stored.past.awaited, covers)) return true;
   const auto period = plan.periods.find(series::period_key(stored.id, last.period));
   return period != plan.periods.end() &&
          series::decode_record<series::StoredPeriod>(period->second).value().last >= last.number;
@@ -47,25 +53,41 @@ bool has_reached(const RecoveryPlan& plan, const series::StoredSeries& stored,
 
 }  // namespace
 
-std::vector<std::string> commands_to_await(const RecoveryPlan& own, const RecoveryPlan& other,
-                                           std::uint64_t clock_ms) {
-  const std::map<std::string, series::StoredSeries> here = series_in(own);
+bool await_numbers_of(const RecoveryPlan& other, RecoveryPlan& plan) {
+  std::map<std::string, series::StoredSeries> own = series_in(plan);
+  // The record of a missing series comes from a copy, so its id means nothing here.
+  for (const auto& [name, awaited] : plan.awaited) {
+    if (awaited.missing) own.erase(name);
+  }
+  bool is_ahead = false;
+  for (const auto& [name, there] : series_in(other)) {
+    const auto here = own.find(name);
+    if (here == own.end()) plan.awaited[name].missing = there.definition;
+    for (const series::LastNumber& last : last_numbers(other, name, there)) {
+      if (here != own.end() && knows(plan, here->second, last)) continue;
+      series::add_awaited(plan.awaited[name].numbers, last);
+      is_ahead = true;
+    }
+  }
+  return is_ahead;
+}
+
+std::vector<std::string> commands_to_await(const RecoveryPlan& plan) {
   std::vector<std::string> commands;
-  series::LogEntry entry{own.stamp_us, clock_ms / 1'000, {}};
+  series::LogEntry entry{plan.stamp_us, plan.clock_ms / 1'000, {}};
   const auto end_entry = [&] {
     commands.push_back(series::encode(entry));
     entry.requests.clear();
   };
-  for (const auto& [name, there] : series_in(other)) {
-    const auto known = here.find(name);
-    series::AwaitNumbers request{name};
-    for (const series::LastNumber& last : last_numbers(other, name, there)) {
-      if (known != here.end() && has_reached(own, known->second, last)) continue;
-      series::add_awaited(request.awaited, last);
+  for (const auto& [name, awaited] : plan.awaited) {
+    if (awaited.numbers.empty()) continue;
+    if (awaited.missing) {
+      entry.requests.emplace_back(series::Declare{.series = name,
+                                                  .definition = *awaited.missing,
+                                                  .names_restart = true,
+                                                  .names_dates = true});
     }
-    if (request.awaited.empty()) continue;
-    if (known == here.end()) entry.requests.emplace_back(series::Declare{name, there.definition});
-    entry.requests.emplace_back(std::move(request));
+    entry.requests.emplace_back(series::AwaitNumbers{name, awaited.numbers});
     if (entry.requests.size() >= kSeriesRequestsPerEntry) end_entry();
   }
   if (!entry.requests.empty()) end_entry();

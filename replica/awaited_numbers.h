@@ -1,7 +1,7 @@
-// Finds the numbers of series that another cluster has issued, and this one has not.
+// Series cannot skip numbers. So if `recover`, `restore` or `keep` has seen higher ones in other
+// data, the series await them, and `series resume` must account for them.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -9,10 +9,12 @@
 
 namespace ticketd::replica {
 
-/// Returns the commands that make the series of `own` await the higher numbers of `other`
-/// (series::AwaitNumbers). They create such a series if `own` lacks it. Both plans must come from
-/// plan_restoration(), and the series must be paused first.
-std::vector<std::string> commands_to_await(const RecoveryPlan& own, const RecoveryPlan& other,
-                                           std::uint64_t clock_ms);
+/// Adds the numbers that only `other` has to `plan.awaited`. Returns true if there are any. Call
+/// this before the series of `other` are added to `plan.records`.
+bool await_numbers_of(const RecoveryPlan& other, RecoveryPlan& plan);
+
+/// Returns the commands that store `plan.awaited`, and create the missing series. They must follow
+/// the command that pauses the series.
+std::vector<std::string> commands_to_await(const RecoveryPlan& plan);
 
 }  // namespace ticketd::replica

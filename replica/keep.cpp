@@ -1,11 +1,9 @@
 #include "replica/keep.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 
 #include "base/text/escaped.h"
-#include "replica/awaited_numbers.h"
 #include "services/fence/state_machine.h"
 
 namespace ticketd::replica {
@@ -205,6 +203,7 @@ Status Keep::plan_moves(KeepPlan& plan) {
   }
   if (!options_.has_forward) move_past(moves, merged);
   moves.records = std::move(merged.records);
+  moves.awaited = std::move(merged.awaited);
   std::erase_if(moves.sequences, [&](const auto& each) { return moves.moved(each) == each.last; });
   return {};
 }
@@ -255,11 +254,6 @@ Result<KeepPlan> Keep::take_steps(const KeepPlan& agreed) {
   last.keeps = 1;
   const std::string acceptance = fence::encode_command(last);
   moves.pop_back();
-  for (const OtherSide& other : plan->others) {
-    if (!other.numbers) continue;
-    std::ranges::move(commands_to_await(plan->own, *other.numbers, plan->moves.clock_ms),
-                      std::back_inserter(moves));
-  }
   for (const std::string& move : moves) {
     if (Status moved = access_.commit(cluster_, move); !moved) return moved.error();
   }

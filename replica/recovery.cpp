@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "replica/awaited_numbers.h"
 #include "replica/contents.h"
 #include "replica/members/lineage.h"
 #include "replica/services.h"
@@ -112,6 +113,7 @@ std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop
   for (const services::StateMachine* machine : machines().all()) {
     std::ranges::move(machine->recovery(records, now), std::back_inserter(commands));
   }
+  std::ranges::move(commands_to_await(plan), std::back_inserter(commands));
   for (fence::Acceptance& other : others) {
     // The zero mark would also accept whatever a cluster of release 1.3.0 does later.
     other.mark.index = std::max(other.mark.index, raft::Index(1));
@@ -261,6 +263,7 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
     sequences.push_back({name, last});
     is_ahead = true;
   }
+  is_ahead = await_numbers_of(other, *this) || is_ahead;
   return include_series(records, other) || is_ahead;
 }
 
@@ -337,6 +340,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   for (const services::StateMachine* machine : machines().all()) {
     if (!machine->recovery_prefix().empty()) add_records(machine->recovery_prefix());
   }
+  add_records({&series::kPeriodTag, 1});
   add_records(fence::kDecisionsKey);
   // add_record() sets `uses_locks` and `uses_tree` from the following records.
   add_records(lock::kNumberKey);

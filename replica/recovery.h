@@ -30,6 +30,14 @@ namespace ticketd::replica {
 /// The last number that a sequence can issue.
 inline constexpr std::uint64_t kLastNumber = std::numeric_limits<std::uint64_t>::max();
 
+/// What other data knows about a series. See awaited_numbers.h.
+struct AwaitedSeries {
+  /// Set if only the other data has the series.
+  std::optional<series::Definition> missing;
+  /// The last number of each period in which the other data is ahead.
+  std::vector<series::LastNumber> numbers;
+};
+
 struct RecoveryPlan {
   /// Identity of the node before the recovery, including the id of the old cluster.
   store::Identity before;
@@ -67,8 +75,10 @@ struct RecoveryPlan {
   /// Records that the services need in order to build their recovery commands
   /// (services::StateMachine::recovery()).
   std::vector<services::Record> records;
-  /// The records of the series' periods, by key. Only plan_restoration() reads them.
+  /// The records of the series' periods, by key.
   std::map<std::string, std::string> periods;
+  /// Filled by include(), by the name of the series.
+  std::map<std::string, AwaitedSeries> awaited;
   /// The replicated clock's value in the state from which `records` were read.
   std::uint64_t stamp_us = 0;
   /// Peer addresses at which the new cluster looks for old members, besides those in `members`.
@@ -114,8 +124,8 @@ struct RecoveryPlan {
   std::uint64_t moved(const ticket::Found& found) const;
 };
 
-/// Returns the commands that move the numbers, pause the series, and then accept `others`. Holders
-/// keep their locks and sessions if only the series were `stopped`.
+/// Returns the commands that move the numbers, pause the series, store their awaited numbers, and
+/// then accept `others`. Holders keep their locks and sessions if only the series were `stopped`.
 std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop stopped,
                                            std::vector<fence::Acceptance> others);
 

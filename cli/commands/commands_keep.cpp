@@ -1,19 +1,19 @@
 // keep: lets a fenced cluster go on, and stops the other one.
 #include <algorithm>
+#include <map>
 #include <string>
 
 #include "base/text/escaped.h"
 #include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/keep_preview.h"
+#include "cli/commands/newer_data.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/console.h"
-#include "cli/progress.h"
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
 #include "cli/series/recovery_advice.h"
 #include "replica/keep.h"
-#include "replica/restoration.h"
 #include "services/fence/state_machine.h"
 
 namespace ticketd::cli {
@@ -24,7 +24,7 @@ bool is_outcome_unknown(const Result<net::Reply>& reply) {
   return error != nullptr && error->code == services::Reason::kUnknown;
 }
 
-/// Each request gets a client of its own, because a client stays with one cluster.
+/// Uses several clients, because a client stays with one cluster.
 class PeerPortAccess final : public replica::KeepAccess {
  public:
   PeerPortAccess(std::chrono::milliseconds timeout, const net::Security& security)
@@ -44,21 +44,12 @@ class PeerPortAccess final : public replica::KeepAccess {
   Result<replica::RecoveryPlan> read(const replica::ClusterAt& cluster) override {
     PeerRpcClient rpc = client_of(cluster);
     const auto member = MemberSnapshot::take(rpc, cluster.addresses);
-    if (!member) return member.error();
-    Progress progress;
-    (*member)->on_piece([&, bytes = std::uint64_t{0}](auto piece, auto total_bytes) mutable {
-      progress.show("read", bytes += piece.size(), total_bytes, "bytes");
-      return Status();
-    });
-    auto snapshot = store::SnapshotReader::open(**member, replica::machines());
-    if (!snapshot) return snapshot.error();
-    store::BackupPreface preface;
-    preface.cluster_id = cluster.id;
-    return replica::plan_restoration(preface, *snapshot);
+    return member ? numbers_in(**member) : member.error();
   }
 
   Status commit(const replica::ClusterAt& cluster, const std::string& command) override {
-    PeerRpcClient rpc = client_of(cluster);
+    PeerRpcClient& rpc = committers_.try_emplace(cluster.id, client_of(cluster)).first->second;
+    rpc.renew();
     const net::ServiceCall call{fence::kServiceNumber, command};
     Result<net::Reply> reply = rpc.call_leader(cluster.addresses, call);
     while (is_outcome_unknown(reply) && !rpc.is_over()) {
@@ -88,6 +79,8 @@ class PeerPortAccess final : public replica::KeepAccess {
 
   const std::chrono::milliseconds timeout_;
   const net::Security& security_;
+  /// By cluster id. Many series need many commits, which share a connection.
+  std::map<std::uint64_t, PeerRpcClient> committers_;
 };
 
 bool is_upgraded_voter(const net::MemberView& view) {

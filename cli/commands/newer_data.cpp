@@ -12,8 +12,10 @@
 #include "base/text/escaped.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/recovery_preview.h"
+#include "cli/progress.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
+#include "cli/series/recovery_advice.h"
 #include "replica/members/lineage.h"
 #include "replica/restoration.h"
 #include "replica/services.h"
@@ -30,12 +32,13 @@ namespace fs = std::filesystem;
 
 /// How long a member of the old cluster may be silent.
 constexpr std::chrono::seconds kOldMemberTime{2};
+/// How long a member may be silent while it sends its snapshot.
+constexpr std::chrono::seconds kSnapshotTime{10};
 
-net::Outcome ask_old_member(net::KeptConnection& connection, const std::string& address,
-                            const net::Call& call, const net::Security& security) {
+net::Outcome ask_for_status(const std::string& address, const net::Security& security) {
   const net::Clock::time_point deadline = net::Clock::now() + kOldMemberTime;
-  return connection.ask(address, call, std::nullopt, deadline, deadline, security,
-                        deadline + net::kHandshakeTime);
+  return net::KeptConnection().ask(address, net::StatusCall{}, std::nullopt, deadline, deadline,
+                                   security, deadline + net::kHandshakeTime);
 }
 
 /// Returns the absolute path without a trailing slash. Does not resolve symbolic links.
@@ -71,31 +74,31 @@ Result<replica::RecoveryPlan> numbers_in_backup(const std::string& path) {
 Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
                                                 const net::StatusReply& status,
                                                 const net::Security& security) {
-  replica::RecoveryPlan plan;
-  plan.before.cluster_id = status.cluster_id;
-  plan.last_term = status.term;
-  plan.last_index = status.applied_index;
-  plan.old_beginning = status.beginning;
+  PeerRpcClient rpc(kSnapshotTime, security);
+  const auto member =
+      MemberSnapshot::take_from(rpc, address, status.cluster_id, status.applied_index);
+  Result<replica::RecoveryPlan> plan = member ? numbers_in(**member) : member.error();
+  if (!plan) return plan;
   for (const net::MemberView& view : status.members) {
-    plan.old_addresses.insert(view.member.addresses.peer);
+    plan->old_addresses.insert(view.member.addresses.peer);
   }
-  net::KeptConnection connection;
-  ticket::Query query = ticket::Lookup{{""}};
-  while (true) {
-    const auto page = expect<net::QueryReply>(
-        ask_old_member(connection, address, net::QueryCall{query, true, 1'000'000}, security)
-            .reply);
-    if (!page) return page.error();
-    for (const ticket::Found& found : page->found) {
-      plan.sequences.push_back({found.sequence, found.last.value_or(0)});
-    }
-    const bool is_listing = std::holds_alternative<ticket::Listing>(query);
-    if (page->found.empty() || (is_listing && !page->more)) return plan;
-    query = ticket::Listing{"", page->found.back().sequence, ticket::kMaxListed};
-  }
+  return plan;
 }
 
 }  // namespace
+
+Result<replica::RecoveryPlan> numbers_in(MemberSnapshot& member) {
+  Progress progress;
+  member.on_piece([&, bytes = std::uint64_t{0}](auto piece, auto total_bytes) mutable {
+    progress.show("read", bytes += piece.size(), total_bytes, "bytes");
+    return Status();
+  });
+  auto snapshot = store::SnapshotReader::open(member, replica::machines());
+  if (!snapshot) return snapshot.error();
+  store::BackupPreface preface;
+  preface.cluster_id = member.cluster_id();
+  return replica::plan_restoration(preface, *snapshot);
+}
 
 NewerData::NewerData(std::uint64_t cluster_id, const std::string& path, const std::string& backup)
     : cluster_id_(cluster_id) {
@@ -222,7 +225,8 @@ std::string NewerData::report(const replica::RecoveryPlan& plan) const {
     if (plan.uses_series()) {
       text +=
           "Its numbers are not added to the registers. If you can, continue from that data "
-          "instead.\n";
+          "instead.\n" +
+          awaited_numbers(plan);
     }
   } else if (adds_to_sequences) {
     text = "No data with higher numbers was found.\n";
@@ -248,8 +252,7 @@ std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
   std::vector<std::future<OldAddress>> asked;
   for (const std::string& address : plan.addresses()) {
     asked.push_back(std::async(std::launch::async, [address, &security] {
-      net::KeptConnection connection;
-      OldAddress place{address, ask_old_member(connection, address, net::StatusCall{}, security)};
+      OldAddress place{address, ask_for_status(address, security)};
       if (!place.outcome.connected) return place;
       const auto node = server::probe_all({address}, security).front().answer;
       place.is_waiting = node && node->state <= net::Probed::State::kClosed;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/rpc/member_snapshot.h"
 #include "net/exchange.h"
 #include "net/security.h"
 #include "net/wire/status.h"
@@ -31,8 +32,11 @@ struct OldAddress {
 std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
                                             const net::Security& security);
 
+/// Downloads the snapshot, and returns its numbers. Shows progress.
+Result<replica::RecoveryPlan> numbers_in(MemberSnapshot& member);
+
 /// Data directories, backups and running members with the same origin as the data to continue with.
-/// Changes no file.
+/// Changes none of their data.
 class NewerData {
  public:
   /// Reads the data directories and the backups near the data directory `path` and near `backup`,
@@ -41,8 +45,8 @@ class NewerData {
 
   /// Reads the numbers of the member that runs there, if any. It need not have a leader.
   void read_member(const OldAddress& place, const net::Security& security);
-  /// Raises the plan's numbers to the ones read since the last call. Fails if that leaves no number
-  /// for new sequences.
+  /// Makes the plan continue after the numbers read since the last call. Fails if that leaves no
+  /// number for new sequences.
   Status add_to(replica::RecoveryPlan& plan);
   /// Returns lines that name the data that was ahead or was not used. For --forward N, they also
   /// warn of data that was not found.

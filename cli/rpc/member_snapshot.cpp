@@ -37,13 +37,22 @@ Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take(RpcClient& rpc,
   if (!read) return read.error();
   std::string failures;
   for (const std::string& contact : contacts) {
-    std::unique_ptr<MemberSnapshot> snapshot(new MemberSnapshot(rpc, contact));
-    snapshot->cluster_id_ = status->cluster_id;
-    const Status began = snapshot->begin(read->applied_index);
-    if (began) return snapshot;
-    failures += (failures.empty() ? "" : "; ") + contact + ": " + began.error().message;
+    auto snapshot = take_from(rpc, contact, status->cluster_id, read->applied_index);
+    if (snapshot) return snapshot;
+    failures += (failures.empty() ? "" : "; ") + contact + ": " + snapshot.error().message;
   }
   return Error{"cannot get a snapshot from any member: " + failures};
+}
+
+Result<std::unique_ptr<MemberSnapshot>> MemberSnapshot::take_from(RpcClient& rpc,
+                                                                  const std::string& address,
+                                                                  std::uint64_t cluster_id,
+                                                                  raft::Index at_least) {
+  rpc.expect_cluster(cluster_id);
+  std::unique_ptr<MemberSnapshot> snapshot(new MemberSnapshot(rpc, address));
+  snapshot->cluster_id_ = cluster_id;
+  if (Status began = snapshot->begin(at_least); !began) return began.error();
+  return snapshot;
 }
 
 Status MemberSnapshot::begin(raft::Index at_least) {

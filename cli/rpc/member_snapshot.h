@@ -26,6 +26,12 @@ class MemberSnapshot final : public store::ReadableFile {
   /// everything that was acknowledged before this call. `rpc` must outlive the result. The timeout
   /// of `rpc` limits how long the member may be silent.
   static Result<std::unique_ptr<MemberSnapshot>> take(RpcClient& rpc, const Addresses& contacts);
+  /// Like take(), but needs no leader: the snapshot has the member's state at index `at_least` or
+  /// later.
+  static Result<std::unique_ptr<MemberSnapshot>> take_from(RpcClient& rpc,
+                                                           const std::string& address,
+                                                           std::uint64_t cluster_id,
+                                                           raft::Index at_least);
 
   void on_piece(OnPiece callback) { on_piece_ = std::move(callback); }
 

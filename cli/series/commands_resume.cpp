@@ -40,10 +40,13 @@ Error missing_series(const SeriesCommand& command) {
 
 constexpr std::string_view kAdviceForAwaited =
     "\nThey would be issued again. Export the documents of every application that has used the "
-    "other cluster, or read them from its backup "
-    "(docs/operating/two-clusters.md#compare-both-clusters), and add "
-    "that list as another FILE. If they are lost, add a line that has only the number above: the "
-    "missing numbers are then recorded as lost. If nobody has used them, add --never-used";
+    "other cluster, or read them from its data "
+    "(docs/operating/two-clusters.md#compare-both-clusters), and add that list as another FILE. If "
+    "they are lost, add a line that has only the number above: the missing numbers are then "
+    "recorded as lost";
+constexpr const char* kAdviceForUnused =
+    ". If nobody has used these numbers, as when you restore a backup to undo a mistake, add "
+    "--never-used";
 
 /// One run of `import` or `resume`. All plans are complete before anything changes.
 class Insertion {
@@ -87,7 +90,8 @@ class Insertion {
     }
     if (command_.files.empty()) {
       for (const series::Summary* each : paused_) {
-        if (!each->awaited.empty() && !command_.never_used) return Error{series::pause_text(*each)};
+        if (!each->awaited.empty() && !command_.never_used)
+          return Error{series::pause_text(*each) + kAdviceForUnused};
       }
       if (!paused_.empty()) doubt(doubt_about_missing_list(paused_));
       return {};
@@ -174,7 +178,7 @@ class Insertion {
       if (is_import_)
         text +=
             command_.list.titles.empty() ? std::string_view(list_.advice) : kAdviceForMixedSeries;
-      if (is_behind) text += kAdviceForAwaited;
+      if (is_behind) text.append(kAdviceForAwaited).append(kAdviceForUnused);
       if (verdict) verdict = Error{prefix(name) + text};
       return command_.json ? Status() : verdict;
     }

@@ -1,5 +1,6 @@
 #include "cli/series/recovery_advice.h"
 
+#include "base/text/escaped.h"
 #include "cli/lists/lines/notes.h"
 #include "services/series/encoding.h"
 #include "services/series/text/words.h"
@@ -18,6 +19,18 @@ std::string series_totals(const replica::RecoveryPlan& plan) {
   return "It has " + std::to_string(known) + " series with " + std::to_string(numbers) +
          (numbers == 1 ? " number" : " numbers") +
          ". Series will be paused until you resume them.\n";
+}
+
+std::string awaited_numbers(const replica::RecoveryPlan& plan) {
+  SomeMessages lines;
+  for (const auto& [name, awaited] : plan.awaited) {
+    if (awaited.numbers.empty()) continue;
+    lines.add("  " + escaped(name) + "  " + escaped(awaited.numbers.back().text) +
+              (awaited.missing ? " (this series will be created)" : ""));
+  }
+  if (lines.empty()) return "";
+  return "Otherwise `series resume` needs lists that reach these numbers, or --never-used:\n  " +
+         lines.text() + "\n";
 }
 
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {

@@ -14,4 +14,7 @@ std::string series_totals(const replica::RecoveryPlan& plan);
 /// Returns the commands that end the pause, for the last message of `recover` and `restore`.
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands);
 
+/// Names the numbers of other data that `resume` will ask for. Empty if there are none.
+std::string awaited_numbers(const replica::RecoveryPlan& plan);
+
 }  // namespace ticketd::cli

@@ -58,7 +58,7 @@ std::string html_of(const Page& page, const Visit& visit) {
   }
   if (visit.awaits_resume) {
     out << notice(
-        words("This page may be incomplete: a recovery or a restore may have lost the "
+        words("This page may be incomplete: a recovery, a restore or a keep may have missed the "
               "newest series, numbers and voids. An operator has yet to resume them."));
   }
   out << page.body << "</main><footer>From the register of ticketd, as of " << stamp({visit.time_s})

@@ -242,7 +242,7 @@ struct EndAllRecoveryPauses {};
 struct BeginRecoveryPause {};
 
 /// Records that another cluster has issued these numbers of a paused series, so that `resume` can
-/// refuse a list without them. Written by `ticketd keep`. Needs log format 11.
+/// refuse a list without them. Follows a BeginRecoveryPause. Needs log format 11.
 struct AwaitNumbers {
   std::string series;
   std::vector<LastNumber> awaited{};

@@ -253,7 +253,7 @@ class Pages(SeriesTest):
             self.assertEqual(is_paused, "paused since a recovery" in words_of(get(node, "")))
             for path, parameters in pages:
                 words = words_of(get(node, path, **parameters))
-                self.assertEqual(is_paused, "a recovery or a restore may have lost" in words, words)
+                self.assertEqual(is_paused, "a restore or a keep may have missed" in words, words)
                 self.assertEqual(is_paused,
                                  not re.search("There (is|are) no|No series|register has", words))
             self.assert_exit(0, node.ticketd("series", "resume", "--all", "--yes"))

@@ -9,6 +9,7 @@ For another bad list, extend the first test. series_check_and_resume_test.py tri
 
 import os
 import shlex
+import shutil
 import time
 
 from support import isolation
@@ -34,11 +35,11 @@ class AfterARestore(SeriesTest):
         self.assertIn("backup of 1 series with 2 numbers, ", old.ticketd("backup", backup).out)
         self.take(old, "c", period=26)
         old.stop()
+        shutil.rmtree(old.directory)
         node = cluster.add(2)
         restored = ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
                                               "--yes"))
         self.assert_exit(0, restored)
-        self.assertRegex(restored.err, f"newer data was found in:\n.*{old.directory}")
         resume, resume_all = (shlex.split(line)[1:] for line in restored.err.splitlines()
                               if line.startswith("  ticketd series resume"))
         node.rejoin()

@@ -1,5 +1,6 @@
 """The base of tests that use one series."""
 
+import shutil
 from urllib.parse import quote, urlencode
 
 from support import redis_client
@@ -48,8 +49,9 @@ class SeriesTest(ProcessTest):
         return file
 
     def restore(self, cluster, backup):
-        """Stops node 1, and returns a node that is restored from the backup."""
+        """Destroys node 1, and returns a node that is restored from the backup."""
         cluster[1].stop()
+        shutil.rmtree(cluster[1].directory)
         node = cluster.add(2)
         self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2, "--forward", 9,
                                                        "--yes")))

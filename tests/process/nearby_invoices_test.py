@@ -1,0 +1,123 @@
+#!/usr/bin/python3
+"""If `recover` or `restore` has seen invoices in other data, `resume` does not issue them again.
+
+keep_test.py has the same rule for `keep`, and tries more lists."""
+
+import shutil
+
+from support import isolation
+from support.harness import ProcessTest, main, wait_until
+from support.node import ticketd
+
+# Use a private network, because a restore fails if anything listens at an old member's address.
+isolation.enter_namespaces(network=True)
+
+HEADER = "series,reference,number\n"
+STALE = HEADER + "bills,a,1\nquiet,q,1\n"
+COMPLETE = STALE + "bills,b,2\nbills,c,3\nnew,n,N2026-1\n"
+
+
+class NearbyInvoices(ProcessTest):
+    """Node 3 and `old_backup` know one invoice of `bills` and of `quiet`. The other nodes and
+    `new_backup` also know two more of `bills`, and the series `new`."""
+
+    def setUp(self):
+        self.cluster = self.new_cluster(3)
+        leader = self.cluster.lead(self.cluster[1])
+        backups = self.cluster.directory / "backups"
+        backups.mkdir()
+        self.old_backup, self.new_backup = backups / "old", backups / "new"
+        self.run_all(leader, "create bills", "take bills a", "create quiet", "take quiet q")
+        self.assert_exit(0, leader.ticketd("backup", self.old_backup))
+        self.cluster.wait_equal()
+        self.cluster[3].stop()
+        self.run_all(leader, "take bills b", "take bills c",
+                     "create new --format N{year}-{number} --restart never --dates ordered",
+                     "take new n --date 2026-01-01")
+        self.assert_exit(0, leader.ticketd("backup", self.new_backup))
+        self.cluster.wait_equal()
+        leader.kill()
+
+    def run_all(self, node, *commands):
+        return [self.assert_exit(0, node.ticketd("series", *words.split())).out
+                for words in commands]
+
+    def continue_beside(self, command, *copies):
+        """Recovers node 3's data, or restores the old backup, in a new folder that has the copies.
+        Returns the stopped node and the messages."""
+        number = len(self.cluster.nodes) + 1
+        folder = self.cluster.directory / f"machine{number}"
+        folder.mkdir()
+        node = self.cluster.add(number, directory=folder / "data")
+        for index, copy in enumerate(copies):
+            (shutil.copytree if copy.is_dir() else shutil.copy)(copy, folder / f"copy{index}")
+        if command == "recover":
+            shutil.copytree(self.cluster[3].directory, node.directory)
+            words = ["recover", "--path", node.directory]
+        else:
+            backup = shutil.copy(self.old_backup, folder)
+            words = node.command_line("restore", backup, "--id", number)
+        return node, self.assert_exit(0, ticketd(*words, "--forward", 9, "--yes")).err
+
+    def start(self, node):
+        node.rejoin()
+        wait_until(lambda: node.ticketd("next").code == 0, "the node to serve")
+
+    def resume(self, node, text, *options):
+        file = node.directory.parent / "list.csv"
+        file.write_text(text, "utf-8")
+        return node.ticketd("series", "resume", "--all", file, "--yes", *options)
+
+    def next_numbers(self, node):
+        return "".join(self.run_all(node, "take bills next", "take quiet next",
+                                    "take new next --date 2027-01-01")).split()
+
+    def assert_awaits(self, node, messages):
+        self.start(node)
+        self.assert_exit(1, self.resume(node, STALE), "(?s)bills: .*up to 3, .*--never-used")
+        self.assert_exit(1, self.resume(node, STALE + "bills,c,3\n"), "(?s)new: .*up to N2026-1")
+        self.assert_exit(1, node.ticketd("series", "resume", "--all", "--yes"),
+                         "up to 3: .*--never-used")
+        self.assertRegex(messages, "found in:\n(.*\n)+.*--never-used:\n"
+                                   " +bills  3\n +new  N2026-1 .*created.\n[^ ]")
+        self.assertIn("restart never, dates ordered", self.run_all(node, "get new")[0])
+        self.assert_exit(0, self.resume(node, COMPLETE))
+        self.assertEqual(["4", "2", "N2027-2"], self.next_numbers(node))
+        node.stop()
+
+    def test_each_kind_of_copy_makes_resume_ask_for_its_invoices(self):
+        running = self.continue_beside("recover")
+        self.cluster[2].stop()
+        with self.noting("a member that runs without a leader"):
+            self.assert_awaits(*running)
+        member = self.cluster[1].directory
+        awaiting = self.continue_beside("restore", member)[0].directory
+        later = shutil.copytree(member, self.cluster.directory / "later")
+        self.assert_exit(0, ticketd("recover", "--path", later, "--forward", 9, "--yes"))
+        for command in ("recover", "restore"):
+            for kind, *copies in (("a member's directory", member),
+                                  ("a backup", self.new_backup),
+                                  ("a recovered cluster", later),
+                                  ("a cluster that awaits the numbers", awaiting),
+                                  ("several copies", member, later, self.new_backup)):
+                with self.noting(f"{command} beside {kind}"):
+                    self.assert_awaits(*self.continue_beside(command, *copies))
+
+    def test_a_rehearsal_needs_no_option_and_a_deliberate_step_back_needs_one(self):
+        self.cluster[2].stop()
+        for command in ("recover", "restore"):
+            with self.noting(f"{command} beside older data"):
+                node, messages = self.continue_beside(command, self.old_backup)
+                self.assertNotIn("series resume` needs", messages)
+                self.start(node)
+                self.assert_exit(0, self.resume(node, STALE))
+                node.stop()
+        node, _ = self.continue_beside("restore", self.new_backup)
+        self.start(node)
+        self.assert_exit(1, self.resume(node, STALE), "to undo a mistake, add --never-used")
+        self.assert_exit(0, self.resume(node, STALE, "--never-used"))
+        self.assertEqual(["2", "2", "N2027-1"], self.next_numbers(node))
+
+
+if __name__ == "__main__":
+    main()
