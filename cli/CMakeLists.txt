@@ -38,7 +38,7 @@ ticketd_library(cli COLD
           series/line_sender.cpp series/replacement.cpp
           series/commands_continue.cpp
           series/commands_take.cpp
-          series/series_client.cpp
+          series/pipeline.cpp series/register_reader.cpp series/series_client.cpp
           series/list_doubts.cpp series/plan_text.cpp series/recovery_advice.cpp
           series/number_ranges.cpp series/skipped_lines.cpp
   LINKS cli_options cli_console lists copy load server status net tls store raft services ticket lock series base spdlog::spdlog)

@@ -121,8 +121,9 @@ struct ListRules {
   ListOptions options{};
   /// Ends the error for a number that no format prints.
   std::string format_advice{};
-  /// Tells the name of another series from a mistyped one.
-  std::function<bool(const std::string&)> series_exists = [](const std::string&) { return false; };
+  /// Tells the names of other series from mistyped ones.
+  std::function<bool(const std::set<std::string>&)> all_series_exist =
+      [](const std::set<std::string>& names) { return names.empty(); };
 
   void add(const std::vector<series::Summary>& summaries);
 };

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "net/exchange.h"
 #include "services/call_encoding.h"
 
 namespace ticketd::cli {
@@ -45,6 +46,30 @@ Result<net::Reply> PeerRpcClient::call_leader(const std::vector<std::string>& ad
     refusal_ = reply.error();
   }
   return refusal_ ? *refusal_ : std::move(reply);
+}
+
+std::vector<net::Reply> PeerRpcClient::call_together(const std::vector<net::Call>& calls) {
+  net::KeptConnection& connection = conversation_.connection;
+  const std::string& leader = conversation_.leader;
+  std::size_t sent = 0;
+  while (sent < calls.size() && connection.is_open_to(leader) && net::check(calls[sent])) {
+    send_ahead(calls[sent++]);
+  }
+  std::vector<net::Reply> replies;
+  std::string loss = "the connection to the node at " + leader + " was lost";
+  // A new connection would send a call again, so it gets no time for its handshake.
+  while (replies.size() < sent && connection.is_open_to(leader)) {
+    renew();
+    net::Outcome outcome = connection.ask(leader, calls[replies.size()], std::nullopt,
+                                          net::Clock::now(), deadline_, security_, deadline_);
+    if (outcome.reply) {
+      replies.push_back(*std::move(outcome.reply));
+    } else {
+      loss = outcome.reply.error().message;
+    }
+  }
+  replies.resize(sent, net::ErrorReply{services::Reason::kUnknown, loss, "", false});
+  return replies;
 }
 
 void PeerRpcClient::send_ahead(const net::Call& call) {

@@ -26,6 +26,12 @@ class RpcClient {
                                   std::size_t parts) = 0;
   virtual Result<net::Reply> call_leader(const std::vector<std::string>& addresses,
                                          const net::Call& call) = 0;
+  /// Sends the calls together to the member that has answered the last call_leader(), each at most
+  /// once, and returns the replies in the same order. Calls beyond the last reply were not sent.
+  /// The timeout applies to each reply, and a lost one becomes an error with Reason::kUnknown.
+  virtual std::vector<net::Reply> call_together(const std::vector<net::Call>& /*calls*/) {
+    return {};
+  }
   /// Announces a later call to the member that has answered last, to save its round trip. See
   /// net::KeptConnection::send_ahead().
   virtual void send_ahead(const net::Call& /*call*/) {}
@@ -52,6 +58,7 @@ class PeerRpcClient : public RpcClient {
                           std::size_t parts) override;
   Result<net::Reply> call_leader(const std::vector<std::string>& addresses,
                                  const net::Call& call) override;
+  std::vector<net::Reply> call_together(const std::vector<net::Call>& calls) override;
   void send_ahead(const net::Call& call) override;
   void pause(std::chrono::milliseconds time) override;
   bool is_over() const override { return left() <= std::chrono::milliseconds(0); }

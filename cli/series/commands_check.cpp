@@ -9,6 +9,7 @@
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
 #include "cli/series/json_report.h"
+#include "cli/series/register_reader.h"
 #include "cli/series/skipped_lines.h"
 #include "server/run.h"
 
@@ -60,12 +61,16 @@ class SeriesCheck {
     std::uint64_t done = 0;
     std::optional<Progress> progress(std::in_place);
     const auto names = std::views::keys(list->series);
-    const Status compared = client_.show_each(
-        {names.begin(), names.end()}, rules_.period, [&](const series::Outcome& shown) {
-          Status one = compare(shown, list->series.at(shown.series.front().name), skipped);
-          if (one) progress->show("compared", ++done, list->series.size(), "series");
-          return one;
-        });
+    const auto compare_some = [&](const std::vector<series::Outcome>& some) {
+      RegisterReader reader(client_, some, rules_.period);
+      for (const series::Outcome& shown : some) {
+        const SeriesList& listed = list->series.at(shown.series.front().name);
+        if (Status one = compare(shown, reader, listed, skipped); !one) return one;
+        progress->show("compared", ++done, list->series.size(), "series");
+      }
+      return Status();
+    };
+    const Status compared = show_each(client_, {names.begin(), names.end()}, compare_some);
     progress.reset();  // clears its line
     if (!compared) return Error{"the check is incomplete: " + compared.error().message};
     note_unlisted(*list);
@@ -84,7 +89,8 @@ class SeriesCheck {
   const JsonReport& json() const { return json_; }
 
  private:
-  Status compare(const series::Outcome& shown, const SeriesList& list, SkippedLines& skipped) {
+  Status compare(const series::Outcome& shown, RegisterReader& reader, const SeriesList& list,
+                 SkippedLines& skipped) {
     const std::string& name = shown.series.front().name;
     if (list.bad_details && uses_details(shown)) return *list.bad_details;
     const series::Numbering& numbering = rules_.numberings.at(name);
@@ -104,7 +110,7 @@ class SeriesCheck {
     };
     RegisterComparison comparison(list.documents, numbering, report);
     MissingImports imports;
-    Status read = client_.for_register(shown, rules_.period, [&](const auto& page) {
+    Status read = reader.read(shown, [&](const auto& page) {
       now_s_ = page.now_s;
       for (const series::Document& document : page.documents) {
         imports.observe(document, comparison.add(document));
@@ -118,7 +124,7 @@ class SeriesCheck {
     if (imports.exist()) {
       // Keeping the unlisted imports of the first pass could take the memory of a whole register.
       RegisterComparison again(list.documents, numbering, [](const Difference&) {});
-      read = client_.for_register(shown, rules_.period, [&](const auto& page) {
+      read = RegisterReader(client_, {&shown, 1}, rules_.period).read(shown, [&](const auto& page) {
         for (const series::Document& document : page.documents) {
           if (imports.include(document, again.add(document)))
             report({Difference::Kind::kMissingImport, nullptr, &document});

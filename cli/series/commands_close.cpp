@@ -14,6 +14,7 @@
 #include "cli/series/commands_series.h"
 #include "cli/series/comparison.h"
 #include "cli/series/line_sender.h"
+#include "cli/series/register_reader.h"
 #include "services/series/checks.h"
 #include "services/series/numbering/numbering.h"
 #include "services/series/text/register_csv.h"
@@ -43,14 +44,14 @@ Result<series::Outcome> show_closed(SeriesClient& client, const series::CloseUnt
 }
 
 /// Returns what sha256sum prints for the period's CSV.
-Result<std::string> digest_of(SeriesClient& client, const series::Outcome& shown,
+Result<std::string> digest_of(RegisterReader& reader, const series::Outcome& shown,
                               const series::Period& period) {
   const series::RegisterCsv csv({&period, 1});
   Sha256 hash;
   hash.add(csv.header());
   const Status read =
-      client.for_lines({.details = shown.details, .series = shown.series, .periods = {period}},
-                       [&](const auto& line) { hash.add(csv.row(line)); });
+      reader.read_lines({.details = shown.details, .series = shown.series, .periods = {period}},
+                        [&](const auto& line) { hash.add(csv.row(line)); });
   if (!read) return read.error();
   return hexadecimal(hash.finish());
 }
@@ -117,7 +118,8 @@ class Restoration {
     }
     if (Status fit = check_lines(); !fit) return fit;
     if (Status free = check_references(); !free) return free;
-    return client_.for_register(shown_, close_.period, [this](const series::Outcome& page) {
+    RegisterReader reader(client_, {&shown_, 1}, close_.period);
+    return reader.read(shown_, [this](const series::Outcome& page) {
       for (const series::Document& known : page.documents) {
         if (Status fits = compare(known); !fits) return fits;
       }
@@ -164,10 +166,11 @@ class Restoration {
       if (!line.reference.empty()) references.push_back(line.reference);
     }
     Status are_free;
-    const Status read =
-        client_.find_all(close_.series, references, [&](const series::Document& known) {
-          if (!known.number || known.period != close_.period) are_free = contradiction_at(known);
-        });
+    Pipeline pipeline(client_);
+    pipeline.find(close_.series, references, [&](const series::Document& known) {
+      if (!known.number || known.period != close_.period) are_free = contradiction_at(known);
+    });
+    const Status read = pipeline.finish();
     return read ? are_free : read;
   }
 
@@ -188,29 +191,30 @@ class Restoration {
           client_.ask(series::Continue{close_.series, close_.period, *first.number});
       if (!continued) return continued.error();
     }
-    Progress progress;
-    LineSender sender(client_, close_.series, series::Source::kRegister, progress, lines_.size());
+    Pipeline pipeline(client_);
+    LineSender::Tally tally{lines_.size()};
+    LineSender sender(pipeline, close_.series, series::Source::kRegister, tally);
     const auto send = [&sender](const auto& lines) {
-      for (const series::Document& line : lines) {
-        if (Status sent = sender.add(line); !sent) return sent;
-      }
-      return sender.flush();
+      for (const series::Document& line : lines) sender.add(line);
+      sender.flush();
     };
     const auto begin = lines_.begin() + (has_before ? 1 : 0);
     const auto above_before =
         std::partition_point(begin, lines_.end(), [this](const series::Document& line) {
           return line.number <= before_ || line.number < summary_.definition.start;
         });
-    Status sent = send(std::ranges::subrange(begin, above_before) | std::views::reverse);
-    if (sent) sent = send(std::ranges::subrange(above_before, lines_.end()));
-    return sent ? send(std::ranges::subrange(lines_.begin(), begin)) : sent;
+    send(std::ranges::subrange(begin, above_before) | std::views::reverse);
+    send(std::ranges::subrange(above_before, lines_.end()));
+    send(std::ranges::subrange(lines_.begin(), begin));
+    return pipeline.finish();
   }
 
   Result<bool> has_same_digest() {
     const Result<series::Outcome> shown = show_closed(client_, close_);
     if (!shown) return shown.error();
     if (shown->periods.empty()) return false;
-    const Result<std::string> digest = digest_of(client_, *shown, shown->periods.front());
+    RegisterReader reader(client_, {&*shown, 1});
+    const Result<std::string> digest = digest_of(reader, *shown, shown->periods.front());
     if (!digest) return digest.error();
     return *digest == digest_;
   }
@@ -236,8 +240,9 @@ int print_digests(const SeriesCommand& command, SeriesClient& client,
   const series::Summary& summary = shown->series.front();
   Json periods = Json::array();
   std::string text;
+  RegisterReader reader(client, {&*shown, 1});
   for (const series::Period& period : shown->periods) {
-    const Result<std::string> digest = digest_of(client, *shown, period);
+    const Result<std::string> digest = digest_of(reader, *shown, period);
     if (!digest) return unread(digest.error());
     Json json = json_for(period);
     json.add("sha256", *digest);

@@ -17,6 +17,7 @@
 #include "cli/series/json_report.h"
 #include "cli/series/list_doubts.h"
 #include "cli/series/plan.h"
+#include "cli/series/register_reader.h"
 #include "cli/series/replacement.h"
 #include "services/series/text/views.h"
 #include "services/series/text/words.h"
@@ -66,8 +67,7 @@ class Insertion {
     if (command_.dry_run) return "dry run, nothing was changed\n" + plans_text();
     if (Status agreed = confirm(); !agreed) return agreed.error();
     json_.ending = JsonReport::Ending::kIncomplete;
-    const Result<std::string> done =
-        ends_operators_pause ? end_operators_pause(command_.name) : execute();
+    const Result<std::string> done = ends_operators_pause ? end_operators_pause() : execute();
     if (done) json_.ending = JsonReport::Ending::kDone;
     return done ? plans_text() + *done : done;
   }
@@ -100,7 +100,11 @@ class Insertion {
                     .use = is_import_ ? ListUse::kImport : ListUse::kResume,
                     .options = command_.list};
     rules.add(summaries_);
-    rules.series_exists = [this](const std::string& name) { return client_.summaries(name).ok(); };
+    rules.all_series_exist = [this](const std::set<std::string>& names) {
+      Pipeline pipeline(client_);
+      for (const std::string& name : names) pipeline.add(series::Show{name, "", 1});
+      return pipeline.finish().ok();
+    };
     if (!paused_.empty())
       rules.format_advice = advice_for_lost_format(is_for_all_ ? "NAME" : command_.name);
     Result<DocumentList> list = read_documents(command_.files, rules);
@@ -125,51 +129,63 @@ class Insertion {
     });
   }
 
-  Result<Survey> fetch(const std::string& name, series::Outcome shown) {
-    const SeriesList& list = list_.series.at(name);
-    if (list.bad_details && uses_details(shown)) return *list.bad_details;
-    Survey survey{list, std::move(shown)};
-    const auto scan = [&](const auto& on_line) { return client_.for_lines(survey.shown, on_line); };
+  Status compare_register(Survey& survey, RegisterReader& reader) {
+    if (survey.list.bad_details && uses_details(survey.shown)) return *survey.list.bad_details;
+    const auto scan = [&](const auto& on_line) { return reader.read_lines(survey.shown, on_line); };
     const auto observe = [&](const Difference& found) {
-      if (command_.json) json_.add_difference(name, found, survey.numbering);
+      if (command_.json) json_.add_difference(survey.summary().name, found, survey.numbering);
     };
     const auto source = is_import_ ? series::Source::kImport : series::Source::kList;
-    if (Status read = compare(survey, source, scan, observe); !read) return read.error();
-    if (replacement_) return survey;
-    const Status found = client_.find_all(name, survey.new_references(), [&](const auto& known) {
-      survey.known[known.reference] = {known.period, known.text, known.state, known.date,
-                                       known.number};
-    });
-    if (!found) return found.error();
-    return survey;
+    return compare(survey, source, scan, observe);
+  }
+
+  Result<std::deque<Survey>> fetch(std::vector<series::Outcome> some) {
+    RegisterReader reader(client_, some);
+    Pipeline lookups(client_);
+    std::deque<Survey> surveys;
+    for (series::Outcome& shown : some) {
+      const std::string name = shown.series.front().name;
+      Survey& survey = surveys.emplace_back(Survey{list_.series.at(name), std::move(shown)});
+      if (Status read = compare_register(survey, reader); !read)
+        return Error{prefix(name) + read.error().message};
+      if (replacement_) continue;
+      lookups.find(name, survey.new_references(), [&survey](const series::Document& known) {
+        survey.known[known.reference] = {known.period, known.text, known.state, known.date,
+                                         known.number};
+      });
+    }
+    if (Status found = lookups.finish(); !found) return found.error();
+    return surveys;
   }
 
   Status plan_all() {
     Progress progress;
     Status verdict;
-    const auto plan_next = [&](series::Outcome shown) {
-      Status planned = plan_one(std::move(shown), verdict);
-      if (planned) progress.show("compared", plans_.size(), summaries_.size(), "series");
-      return planned;
+    const auto plan_some = [&](std::vector<series::Outcome> some) -> Status {
+      Result<std::deque<Survey>> surveys = fetch(std::move(some));
+      if (!surveys) return surveys.error();
+      for (Survey& survey : *surveys) {
+        if (Status planned = plan_one(std::move(survey), verdict); !planned) return planned;
+        progress.show("compared", plans_.size(), summaries_.size(), "series");
+      }
+      return {};
     };
     const auto names = std::views::keys(list_.series);
     Status planned = replacement_ && !names.empty()
-                         ? plan_next(replacement_->fresh)
-                         : client_.show_each({names.begin(), names.end()}, "", plan_next);
+                         ? plan_some({replacement_->fresh})
+                         : show_each(client_, {names.begin(), names.end()}, plan_some);
     if (!planned) return planned;
     if (!verdict) json_.ending = JsonReport::Ending::kContradicted;
     return verdict;
   }
 
   /// JSON shows the contradictions of all series. The first one then goes into `verdict`.
-  Status plan_one(series::Outcome shown, Status& verdict) {
+  Status plan_one(Survey survey, Status& verdict) {
     const std::size_t named_max = command_.json ? SIZE_MAX : kNamedMax;
-    const std::string name = shown.series.front().name;
-    Result<Survey> survey = fetch(name, std::move(shown));
-    if (!survey) return Error{prefix(name) + survey.error().message};
-    Plan plan = is_import_ ? plan_import(*survey, named_max) : plan_resume(*survey, named_max);
-    const bool is_behind = !is_import_ && add_unreached(*survey, plan);
-    if (command_.json) json_.add_plan(*survey, plan);
+    const std::string name = survey.summary().name;
+    Plan plan = is_import_ ? plan_import(survey, named_max) : plan_resume(survey, named_max);
+    const bool is_behind = !is_import_ && add_unreached(survey, plan);
+    if (command_.json) json_.add_plan(survey, plan);
     if (plan.contradiction_count > 0) {
       std::string text =
           "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
@@ -182,10 +198,10 @@ class Insertion {
       if (verdict) verdict = Error{prefix(name) + text};
       return command_.json ? Status() : verdict;
     }
-    for (const std::string& note : notes_about(*survey, plan)) print_note(prefix(name) + note);
-    doubt_plan(*survey, plan);
+    for (const std::string& note : notes_about(survey, plan)) print_note(prefix(name) + note);
+    doubt_plan(survey, plan);
     added_ += plan.documents;
-    plans_.emplace_back(*std::move(survey), std::move(plan));
+    plans_.emplace_back(std::move(survey), std::move(plan));
     return {};
   }
 
@@ -277,22 +293,15 @@ class Insertion {
   Result<std::string> execute() {
     const std::string paused = is_for_all_ ? "no series is resumed" : "the series is not resumed";
     if (const Status begun = begin_replacement(); !begun) return begun.error();
-    Progress progress;
-    std::uint64_t count = 0;
-    for (const auto& [survey, plan] : plans_) {
-      const Status added = carry_out(survey, plan, client_, progress);
-      if (!added) return stopped(paused, added.error());
-      progress.show("completed", ++count, plans_.size(), "series");
-    }
+    if (const Status added = carry_out(plans_, client_); !added)
+      return stopped(paused, added.error());
     if (!is_import_) {
       const Status resumed = end_recovery_pause();
       if (!resumed)
         return stopped(is_for_all_ ? "the pause has not ended" : paused, resumed.error());
     }
-    for (const auto& [survey, plan] : plans_) {
-      const Status voided = send_voids(survey, plan, client_);
-      if (!voided) return stopped("the pause has ended, but voids are missing", voided.error());
-    }
+    if (const Status voided = send_voids(plans_, client_); !voided)
+      return stopped("the pause has ended, but voids are missing", voided.error());
     if (is_import_) {
       const Status ended =
           replacement_ ? Replacement::end(plans_.front().first, client_) : Status();
@@ -300,11 +309,7 @@ class Insertion {
       note_periods_left_open();
       return std::string();
     }
-    for (const series::Summary& each : summaries_) {
-      if (!each.is_paused_by_operator) continue;
-      if (auto ended = end_operators_pause(each.name); !ended) return ended;
-      print_note("ended an operator's pause of " + escaped(each.name));
-    }
+    if (const Status ended = end_operators_pauses(); !ended) return ended.error();
     return is_for_all_ ? "no series is paused\n"
                        : escaped(command_.name) + " issues numbers again\n";
   }
@@ -322,12 +327,12 @@ class Insertion {
       return series::EndRecoveryPause{summary.name, summary.awaited};
     };
     // Only a series' own request settles its awaited numbers, or a closing during the pause.
-    std::vector<series::Request> unsettled;
+    Pipeline unsettled(client_);
     for (const series::Summary* each : paused_) {
       if (is_for_all_ && (each->closed_until.is_set() || !each->awaited.empty()))
-        unsettled.emplace_back(request_for(*each));
+        unsettled.add(request_for(*each));
     }
-    if (Status settled = client_.change_all(unsettled); !settled) return settled;
+    if (Status settled = unsettled.finish(); !settled) return settled;
     const auto resumed = is_for_all_ ? client_.ask(series::EndAllRecoveryPauses{})
                                      : client_.ask(request_for(summaries_.front()));
     if (!resumed) return resumed.error();
@@ -342,8 +347,21 @@ class Insertion {
     print_note("Warning: older periods may have stayed open: " + shown.error().message);
   }
 
-  Result<std::string> end_operators_pause(const std::string& name) {
-    const Result<series::Outcome> ended = client_.ask(series::SetOperatorPause{name, false});
+  Status end_operators_pauses() {
+    Pipeline pipeline(client_);
+    for (const series::Summary& each : summaries_) {
+      if (!each.is_paused_by_operator) continue;
+      pipeline.add(
+          series::SetOperatorPause{each.name, false}, [this](const series::Outcome& ended) {
+            if (ended.verdict == series::Verdict::kDone) json_.has_changes = true;
+            print_note("ended an operator's pause of " + escaped(ended.series.front().name));
+          });
+    }
+    return pipeline.finish();
+  }
+
+  Result<std::string> end_operators_pause() {
+    const auto ended = client_.ask(series::SetOperatorPause{command_.name, false});
     if (!ended) return ended.error();
     if (ended->verdict == series::Verdict::kDone) json_.has_changes = true;
     return line_for(ended->series.front());
@@ -367,7 +385,7 @@ class Insertion {
   PausedSeries paused_;
   std::optional<Replacement> replacement_;
   DocumentList list_;
-  std::deque<std::pair<Survey, Plan>> plans_;
+  Plans plans_;
   std::uint64_t added_ = 0;
   std::deque<std::string> doubts_;
   JsonReport json_;

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -11,6 +12,7 @@
 #include "cli/lists/table/table_line.h"
 #include "cli/rpc/local_node.h"
 #include "cli/series/json_report.h"
+#include "cli/series/register_reader.h"
 #include "server/run.h"
 #include "services/series/checks.h"
 #include "services/series/numbering/numbering.h"
@@ -61,7 +63,7 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
   for (const series::Summary& each : *summaries) {
     if (each.definition.max != series::kNumberMax) limited.push_back(each.name);
   }
-  const Status read = client.show_each(limited, std::nullopt, [&](const series::Outcome& shown) {
+  const auto add_series = [&](const series::Outcome& shown) {
     const series::Summary& summary = shown.series.front();
     const series::Definition& definition = summary.definition;
     for (const series::Period& period : shown.periods) {
@@ -73,6 +75,9 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
       text += escaped(summary.name) + ": last " + period.last_text + ", max " +
               std::to_string(definition.max) + "\n";
     }
+  };
+  const Status read = show_each(client, limited, [&](const std::vector<series::Outcome>& some) {
+    std::ranges::for_each(some, add_series);
     return Status();
   });
   if (!read) return fail(read.error());
@@ -105,7 +110,8 @@ int list_register(const SeriesCommand& command, SeriesClient& client) {
     }
     return print_result(std::exchange(text, ""));
   };
-  const Status listed = client.for_register(*shown, command.period, print_page, true);
+  const Status listed =
+      RegisterReader(client, {&*shown, 1}, command.period).read(*shown, print_page, true);
   if (!listed) return fail("the register is incomplete: " + listed.error().message);
   return print(command.json ? json.end() : text);
 }

@@ -6,7 +6,9 @@
 // is left.
 #pragma once
 
+#include <deque>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cli/series/number_ranges.h"
@@ -14,7 +16,6 @@
 
 namespace ticketd::cli {
 
-class Progress;
 class SeriesClient;
 
 /// Maximum number of contradictions, doubts, periods or series in a message.
@@ -53,6 +54,8 @@ struct Plan {
   }
 };
 
+using Plans = std::deque<std::pair<Survey, Plan>>;
+
 // Pure functions, defined in plan.cpp. A plan names up to `named_max` contradictions.
 Plan plan_import(const Survey& survey, std::size_t named_max);
 Plan plan_resume(const Survey& survey, std::size_t named_max);
@@ -78,8 +81,8 @@ Objection distrust(std::string_view kind, const std::string& sign);
 
 // Defined in execution.cpp.
 /// Adds the numbers in batches, each of which leaves the register without a hole.
-Status carry_out(const Survey& survey, const Plan& plan, SeriesClient& client, Progress& progress);
+Status carry_out(const Plans& plans, SeriesClient& client);
 /// Call this last, because a paused series refuses new voids.
-Status send_voids(const Survey& survey, const Plan& plan, SeriesClient& client);
+Status send_voids(const Plans& plans, SeriesClient& client);
 
 }  // namespace ticketd::cli

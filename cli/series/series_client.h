@@ -4,7 +4,6 @@
 #include <chrono>
 #include <functional>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,42 +14,32 @@
 namespace ticketd::cli {
 
 /// All requests go to one cluster. The timeout applies to each request, so a long register can take
-/// longer.
+/// longer. Loops use a Pipeline, which saves round trips.
 class SeriesClient {
  public:
   using OnPage = std::function<Status(const series::Outcome& page)>;
-  using OnShown = std::function<Status(series::Outcome shown)>;
-  using OnDocument = std::function<void(const series::Document&)>;
 
   SeriesClient(RpcClient& rpc, std::vector<std::string> contacts, std::chrono::milliseconds timeout)
       : rpc_(rpc), contacts_(std::move(contacts)), timeout_(timeout) {}
 
   /// Repeats the request until it gets an answer, as long as that is safe. A refusal is an error.
-  Result<series::Outcome> ask(const series::Request& request);
+  /// `first` is the request's answer from attempt_together(), if it has one.
+  Result<series::Outcome> ask(const series::Request& request,
+                              std::optional<series::Answer> first = std::nullopt);
   /// Like ask(), but a refusal by the series is an outcome.
-  Result<series::Outcome> ask_for_verdict(const series::Request& request);
+  Result<series::Outcome> ask_for_verdict(const series::Request& request,
+                                          std::optional<series::Answer> first = std::nullopt);
+  /// Makes the first attempts in one round trip. Requests beyond the last answer were not sent.
+  std::vector<series::Answer> attempt_together(const std::vector<series::Request>& requests);
   /// Like ask(), without the outcome.
   Status change(const series::Request& request);
-  /// Makes independent changes that are safe to repeat, many in one round trip. Stops at the first
-  /// error, when some of the later changes may already be done.
-  Status change_all(const std::vector<series::Request>& requests);
   /// Returns the series with all its periods.
   Result<series::Outcome> show(const std::string& name);
-  /// Like show() for each name, but many series share a round trip. If `on_shown` always calls
-  /// for_register(), pass its period as `register_of`, so that small registers share one too.
-  Status show_each(const std::vector<std::string>& names,
-                   const std::optional<std::string>& register_of, const OnShown& on_shown);
+  /// Adds the later pages of periods to the outcome of a Show.
+  Status complete(series::Outcome& shown);
   Status for_all_series(const OnPage& on_page);
   /// Returns the named series, or all series if the name is empty.
   Result<std::vector<series::Summary>> summaries(const std::string& name);
-  /// Reads the register of `period`, or of all periods in `shown` if it is empty. Shows progress.
-  Status for_register(const series::Outcome& shown, const std::string& period,
-                      const OnPage& on_page, bool prints_pages = false);
-  /// Reads the register of all periods in `shown`, line by line.
-  Status for_lines(const series::Outcome& shown, const OnDocument& on_line);
-  /// Calls `on_document` for each of the references that the series knows.
-  Status find_all(const std::string& name, const std::vector<std::string>& references,
-                  const OnDocument& on_document);
   /// Returns true if the last request lacked a permission, or the series refused it.
   bool was_refused() const { return was_refused_; }
   /// Returns the series' refusal of the last request, or kOutcomeUnknown.
@@ -63,8 +52,7 @@ class SeriesClient {
 
  private:
   net::ServiceCall call_for(const series::Request& request) const;
-  series::Answer attempt(const series::Request& request);
-  std::size_t request_registers(std::span<const series::Outcome> shown, const std::string& period);
+  series::Answer answer_in(const Result<net::Reply>& reply);
 
   RpcClient& rpc_;
   const std::vector<std::string> contacts_;

@@ -26,8 +26,9 @@ TEST_CASE("lines of any length are sent in requests that a node accepts") {
     std::size_t lines = 0;
   } leader(kTwo);
   SeriesClient client(leader, {}, std::chrono::seconds(1));
-  Progress progress;
-  LineSender sender(client, series::largest::kText, series::Source::kRegister, progress, 0);
+  Pipeline pipeline(client);
+  LineSender::Tally tally;
+  LineSender sender(pipeline, series::largest::kText, series::Source::kRegister, tally);
   series::Document pattern = series::largest::kDocument;
   SUBCASE("long lines reach the limit of bytes") {}
   SUBCASE("short lines reach the limit of lines") {
@@ -38,9 +39,10 @@ TEST_CASE("lines of any length are sent in requests that a node accepts") {
     series::Document line = pattern;
     line.number = series::kNumberMax - number;
     line.reference.replace(0, 4, std::to_string(1'000 + number));
-    REQUIRE(sender.add(std::move(line)).ok());
+    sender.add(std::move(line));
   }
-  REQUIRE(sender.flush().ok());
+  sender.flush();
+  REQUIRE(pipeline.finish().ok());
   CHECK(leader.lines == series::kPageMax + 1);
 }
 

@@ -258,7 +258,7 @@ class DocumentReader {
     const std::string empty = "the list has no document to import";
     const std::set<std::string>& others = list_.other_series;
     if (!notes_.doubts.empty()) return Error{empty + ":\n  " + notes_.doubts.text()};
-    if (!std::ranges::all_of(others, rules_.series_exists))
+    if (!rules_.all_series_exist(others))
       return Error{empty + ": its column series has only " + series::some_names(others)};
     if (has_lines_below_header_ && others.empty()) return Error{empty};
     list_.warnings.push_back("Warning: " + empty);

@@ -53,12 +53,21 @@ def _refusal():
     return frame(_REFUSED_FRAME, bytes([_NODE_IS_STARTING]) + empty_fields)
 
 
+def id_in(message):
+    """Returns the id of a request or a response."""
+    number = 0
+    for position, byte in enumerate(message[_HEADER_BYTES:]):
+        number |= (byte & 0x7f) << 7 * position
+        if byte < 0x80:
+            break
+    return number
+
+
 def error_for(request, fault):
-    request_id, message = request[_HEADER_BYTES], fault.name.encode()
-    assert request_id < 0x80, "the id must fit into one byte"
+    message = fault.name.encode()
     no_leader_address, is_replayed, is_leaderless = 0, False, fault is Fault.NO_LEADER
-    payload = [request_id, _ERROR_REPLY, _ERROR_CODES[fault], *varint(len(message)), *message,
-               no_leader_address, is_replayed, is_leaderless]
+    payload = [*varint(id_in(request)), _ERROR_REPLY, _ERROR_CODES[fault], *varint(len(message)),
+               *message, no_leader_address, is_replayed, is_leaderless]
     return frame(_RESPONSE_FRAME, bytes(payload))
 
 
