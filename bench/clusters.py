@@ -97,7 +97,7 @@ class HttpCluster(Cluster):
     """Serves only HTTP, because a node divides its connections equally among its front ends."""
 
     answer_mark = b"HTTP/1.1 200"
-    front_ends = ()
+    front_ends: tuple[str, ...] = ()
     forwarding = ("--redirect", "proxy")
 
     def address(self, place: int) -> str:

@@ -205,6 +205,9 @@ class Ticketd(Server):
     def start(self) -> None:
         for node in range(1, self.size + 1):
             self._start_node(node)
+        self.wait_for_voters()
+
+    def wait_for_voters(self) -> None:
         wait_until(lambda: self.status(0)["members"] and
                    sum(m["suffrage"] == "voter" for m in self.status(0)["members"]) == self.size,
                    f"{self.size} voters")

@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import threading
+import time
 from pathlib import Path
 from typing import Iterator
 
@@ -17,6 +18,22 @@ def cpu_us(pid: int) -> float:
     """Processor time of all threads so far. The resolution is a clock tick, some milliseconds."""
     fields = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) * TICK_US
+
+
+def exact_cpu_us(pid: int) -> float:
+    """Processor time of all threads so far, from the clock that clock_getcpuclockid() names. Only a
+    thread that is running lags, by up to a tick of the scheduler."""
+    return time.clock_gettime(~pid << 3 | 2) * 1e6
+
+
+def is_running(pid: int) -> bool:
+    """Returns true if any thread runs, or waits for a core or for the disk."""
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            stat = Path(f"/proc/{pid}/task/{thread}/stat").read_bytes()
+            if stat.rsplit(b")", 1)[1].split()[0] in (b"R", b"D"):
+                return True
+    return False
 
 
 def written_bytes(pid: int) -> int:

@@ -7,6 +7,7 @@ import sys
 
 from support.harness import TICKETD, ProcessTest, absent, main
 from support.node import ROOT
+from support.packages import require
 
 sys.path.append(str(ROOT / "bench"))
 databases = importlib.import_module("databases")
@@ -119,6 +120,31 @@ class Compare(ProcessTest):
             capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\| none .*\n(\| [^|]+( \| [\d.,]+){5} \|\n){9}$")
+
+    def features(self, program, *options):
+        return subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "features", "--shrink", "1000",
+             *options, "--ticketd", program, "--directory", self.new_cluster().directory / "cost"],
+            capture_output=True, text=True, check=False)
+
+    def test_cost_measures_every_feature_and_puts_the_worst_first(self):
+        require("django-admin", "python3-django")
+        done = self.features(TICKETD)
+        self.assertEqual(0, done.returncode, done.stderr)
+        rows = [line.split(" | ") for line in done.stdout.split("---|\n")[-1].splitlines()]
+        self.assertEqual({"HTTP", "Redis", "ZooKeeper", "command", "Python", "Django"},
+                         {row[1] for row in rows})
+        ratios = [float(row[-2].replace(",", "")) for row in rows]
+        self.assertEqual(sorted(ratios, reverse=True), ratios)
+
+    def test_cost_reports_a_feature_with_a_wrong_result_and_goes_on(self):
+        program = self.new_cluster().directory / "lists-nothing"
+        program.write_text(f'#!/bin/sh\n[ "$1" = list ] || exec "{TICKETD}" "$@"\n')
+        program.chmod(0o755)
+        done = self.features(program, "--rows", r"sequence: (list|export) \(command")
+        self.assertEqual(1, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\| sequence: list .* failed \| sequences: expected 1, but "
+                                      r"found 0 \|\n\| sequence: export .* (yes|no) \| .*\n$")
 
     def test_cost_measures_a_trouble_in_normal_service_and_during_a_repair(self):
         done = subprocess.run(

@@ -120,6 +120,8 @@ class SlowLink:
 class _DistantConnection(socketserver.BaseRequestHandler):
     def handle(self):
         with contextlib.suppress(OSError), socket.create_connection(self.server.target) as node:
+            for end in self.request, node:  # or Nagle's algorithm would add its own delays
+                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             replies = threading.Thread(target=self.carry, args=(node, self.request), daemon=True)
             replies.start()
             self.carry(self.request, node)

@@ -1,0 +1,1 @@
+"""The Django application of the rows in applications.py."""
