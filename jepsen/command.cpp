@@ -74,6 +74,14 @@ std::string nemesis_names() {
   return names;
 }
 
+std::string fault_list() {
+  std::string text = "Faults:";
+  for (const Nemesis& nemesis : all_nemeses()) {
+    text += "\n  " + std::string(nemesis.name) + ": " + std::string(nemesis.meaning);
+  }
+  return text;
+}
+
 std::string workload_names(const Plugins& plugins) {
   std::string names;
   for (const auto& plugin : plugins) {
@@ -246,9 +254,9 @@ int execute_run(RunArguments& arguments, const Plugins& plugins) {
 void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plugins) {
   command.add_option(
       "--nemesis", arguments.nemeses,
-      "Faults to inject, separated by commas; also accepts all or none. The default is "
-      "kill,pause,partition, or kill,pause with --network loopback. Available faults: " +
-          nemesis_names());
+      "Faults from the list below, separated by commas; also accepts all or none. The default is "
+      "kill,pause,partition, or kill,pause with --network loopback");
+  command.footer(fault_list());
   command.add_flag("--in-turn", arguments.options.in_turn,
                    "Inject the faults in the given order instead of at random. The run continues "
                    "until each fault has been injected, even if that exceeds --time");

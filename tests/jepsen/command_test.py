@@ -131,6 +131,13 @@ class Command(unittest.TestCase):
                 self.assertEqual(2, run(*arguments)[0])
         self.assertEqual(0, run("--help")[0])
 
+    def test_the_help_explains_each_fault(self):
+        names = run("run", "--nemesis", "guess")[2].partition("choose from: ")[2].strip()
+        self.assertIn("kill-leader", names)
+        text = run("run", "--help")[1]
+        for name in names.split(", "):
+            self.assertRegex(text, rf"(?m)^ *{name}: [A-Z]")
+
     def test_the_cross_check_command_compares_the_two_checkers_on_random_histories(self):
         code, out, _ = run("cross-check", "--histories", 20_000, "--seed", 2)
         self.assertEqual(0, code, out)
