@@ -1,5 +1,5 @@
-// Compares keys in the loops that sort and merge them. With the standard comparison, batches of
-// random references cost about 4 % more processor time.
+// Compares keys in the loops that sort and merge them. Batches spend much of their time there
+// (docs/internals/benchmarks.md#shortcuts).
 #pragma once
 
 #include <endian.h>

@@ -19,8 +19,8 @@ namespace ticketd::server {
 /// Writes and flushes the journal on the event loop's own thread while the disk is fast, and on a
 /// worker thread while it is slow.
 ///
-/// Handing a save to another thread and back takes two wake-ups. They would cost a single client
-/// a tenth of its rate or more. The loop has little else to do during a flush, so it might just as
+/// Handing a save to another thread and back takes two wake-ups. A single client would wait for
+/// both with every request. The loop has little else to do during a flush, so it might just as
 /// well wait for the disk. But a disk can hang at any time. Once a job has taken between one and
 /// two times `timeout`, a standby thread runs the loop until the job is done, so that the node can
 /// still step down and answer clients. Exactly one thread runs the loop at any time. While jobs

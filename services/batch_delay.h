@@ -12,7 +12,7 @@ namespace ticketd::services {
 /// Only one disk write runs at a time, so clients that wait for each answer tend to split into two
 /// groups. While one group's entry is being saved, the other group's requests are queued. The next
 /// entry is written before the first group can send new requests. So each entry holds only half of
-/// the requests, but costs as much as a full one. With 64 clients, that loses a fifth of the rate.
+/// the requests, but costs as much as a full one.
 ///
 /// To avoid this, the next entry waits briefly for the clients that were just answered, as long as
 /// requests keep arriving. If a wait gains nothing, the next few entries are proposed without

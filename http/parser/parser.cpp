@@ -54,7 +54,7 @@ Parsed Parser::next(std::string_view& input) {
   ENSURE(phase_ != Phase::kFailed);
   if (phase_ == Phase::kBody) return next_body(input);
   // Pipelines usually repeat one request. Equal bytes have the same result, so parse them once.
-  // Without this, such a pipeline loses a quarter of its rate.
+  // docs/internals/benchmarks.md#shortcuts says what that is worth.
   const bool holds_last_request = head_was_read_ && !head_.empty() && !fields_.has_body;
   if (holds_last_request && input.starts_with(head_)) {
     input.remove_prefix(head_.size());

@@ -141,8 +141,8 @@ class Handler {
   }
 
   /// Fast path for the most frequent request. A callback that captures only the Reply is small
-  /// enough to avoid an allocation. Without that and the gnu::flatten along this path, a pipeline
-  /// loses a fifth of its rate.
+  /// enough to avoid an allocation. A pipeline's rate depends on that, and on the gnu::flatten
+  /// along this path (docs/internals/benchmarks.md#shortcuts).
   template <bool kHasKey>
   void ask_for_number(ticket::Request&& change, Reply reply) const {
     const auto answered = [reply](const ticket::Answer& answer) {

@@ -1,9 +1,9 @@
 // Writes records so that LMDB appends quickly, and fills its pages, in the middle of a table too.
 //
-// LMDB has no option for that, so temporary records steer its page splits. Without them, a document
-// takes up to 170 bytes instead of 102, and stored data would outgrow its --db-size. Batches would
-// also cost 10 to 40 % more processor time. If LMDB ever splits differently, only space and time
-// are lost, and tests/store/page_ends_test.cpp fails.
+// LMDB has no option for that, so temporary records steer its page splits. Without them, pages stay
+// partly empty, so stored data would outgrow its --db-size, and batches would cost more processor
+// time. If LMDB ever splits differently, only space and time are lost, and
+// tests/store/page_ends_test.cpp fails.
 #pragma once
 
 #include <string_view>

@@ -24,7 +24,7 @@ namespace ticketd::store {
 /// A B-tree rewrites a page for each changed record, unless many changes share a page. So
 /// checkpoints defer scattered changes: they append them to the table as a sorted run, in rows of
 /// kReservedKind. When enough have been collected, later checkpoints merge them into the table in
-/// key order, a slice each, and the last one deletes their rows. docs/internals/storage.md has the
+/// key order, a slice each, and the last one deletes their rows. docs/internals/formats.md has the
 /// format.
 ///
 /// The state is the table, overlaid with the runs from the oldest to the newest. This holds after

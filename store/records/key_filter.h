@@ -14,7 +14,7 @@ namespace ticketd::store {
 class KeyFilter {
  public:
   /// A large filter is not in the processor's cache, so loops prefetch this many hashes ahead.
-  /// Without that, batches of random references cost about 6 % more.
+  /// Otherwise each random reference of a batch would wait for memory.
   static constexpr std::size_t kLookahead = 16;
 
   explicit KeyFilter(std::size_t capacity) : blocks_(capacity * kBitsPerKey / kBlockBits + 1) {}
