@@ -1,4 +1,14 @@
 // The interface between the harness and the workloads of one service.
+//
+// To add a service, follow jepsen/lock/:
+//
+// 1. Derive the clients from StepClients (jepsen/clients.h), which records their history. Give each
+//    kind of request a StepFunction (jepsen/history/step.h, and its name in step.cpp).
+// 2. Derive a class from Plugin. It names the promise and the workloads, creates the clients, and
+//    rates a history.
+// 3. Add it to jepsen/plugin.cpp and jepsen/CMakeLists.txt.
+//
+// The workloads then run by default, and the service gets its own verdict.
 #pragma once
 
 #include <cstddef>

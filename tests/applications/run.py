@@ -1,5 +1,14 @@
 """Runs the applications side by side, each in a process with a cluster of its own, and prints a
-table. Exits with 1 if one of them failed. scripts/applications starts this program."""
+table. Exits with 1 if one of them failed. scripts/applications starts this program.
+
+Each suite gets three nodes, once with plain TCP and once with TLS. A suite fails if a test skips
+itself, or if too few tests ran. All clients of one kazoo or tooz test use the same node. Many of
+these tests expect one client to see another's write immediately, which ZooKeeper does not guarantee
+across servers.
+
+To add an application, write a module here, add it to SUITES, and add its packages to
+scripts/applications. Kill a leader only when the application promises to survive it: a request in
+flight may fail with a lost connection, as with ZooKeeper."""
 
 # pylint: disable=import-error  # tests/process is in PYTHONPATH
 import argparse

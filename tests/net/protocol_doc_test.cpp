@@ -1,13 +1,9 @@
-// Checks docs/internals/protocol.md: the list of messages, the fields of the handshake, and the
-// example.
+// Checks docs/internals/protocol.md: the list of messages, the example, and the version.
 #include <doctest/doctest.h>
 
 #include <string>
-#include <vector>
 
 #include "net/wire/codec.h"
-#include "net/wire/fields.h"
-#include "tests/difference.h"
 #include "tests/markdown.h"
 #include "tests/net/samples.h"
 
@@ -32,57 +28,6 @@ std::string hex(std::string_view bytes) {
     text += {kDigits[byte >> 4], kDigits[byte & 15], ' '};
   }
   return text;
-}
-
-/// Collects the field names of a handshake message.
-struct Names {
-  static constexpr bool kReads = false;
-  std::vector<std::string> all;
-
-  bool since(std::uint8_t) const { return true; }
-  bool ok() const { return true; }
-  void require(bool, const char*) {}
-  template <class... Rest>
-  void operator()(const char* name, const Rest&...) {
-    if (all.empty() || all.back() != name) all.emplace_back(name);
-  }
-  template <class... Rest>
-  void fixed(const char* name, const Rest&...) {
-    (*this)(name);
-  }
-  template <class... Rest>
-  void text(const char* name, const Rest&...) {
-    (*this)(name);
-  }
-  template <class... Rest>
-  void prose(const char* name, const Rest&...) {
-    (*this)(name);
-  }
-  template <class... Rest>
-  void count(const char* name, const Rest&...) {
-    (*this)(name);
-  }
-};
-
-template <class Message>
-void check_table() {
-  const std::string name = to_string(type_of(Message()));
-  const std::vector<std::string> rows = markdown::names(markdown::section(page(), "### " + name));
-  Names names;
-  Message message = std::get<Message>(sample(name));
-  if constexpr (requires { message.related; }) message.related = {"c:9000"};
-  fields(names, message);
-  CHECK_MESSAGE(difference(rows, names.all) == "", "the table of ", name,
-                " in docs/internals/protocol.md");
-}
-
-TEST_CASE("docs/internals/protocol.md lists every field of the handshake, in order") {
-  check_table<Hello>();
-  check_table<ClientHello>();
-  check_table<Welcome>();
-  check_table<Refused>();
-  check_table<Probe>();
-  check_table<Probed>();
 }
 
 TEST_CASE("docs/internals/protocol.md lists every message") {

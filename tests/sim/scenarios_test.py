@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs all scenarios, and checks that the documentation has their number and their commands.
+"""Runs all scenarios, and checks that the documentation has their number.
 
 Usage: scenarios_test.py EXECUTABLE FOLDER DOCUMENT
 """
@@ -13,7 +13,7 @@ from pathlib import Path
 HEADER = re.compile(r"# (\d+) \S")
 
 
-def faults(files, document, usage):
+def faults(files, document):
     """Returns the errors in the scenarios and in the document that describes them."""
     wrong = []
     numbers = []
@@ -33,11 +33,6 @@ def faults(files, document, usage):
     total = f"each of {len(files)} bugs"
     if total not in " ".join(document.split()):
         wrong.append(f"the document lacks: {total}")
-    for line in usage.splitlines():
-        command, what = line.split("  ", 1)
-        row = "| `{}` | {} |".format(*(part.replace("|", "\\|") for part in (command, what)))
-        if row not in document:
-            wrong.append(f"the document lacks: {row}")
     return wrong
 
 
@@ -46,17 +41,26 @@ def run(executable, *arguments):
                           check=False)
 
 
-def check_lint(files, document, usage):
+def check_lint(files, document):
     """Checks that mistakes in the scenarios or in their documentation are detected."""
     first = sorted(files)[0]
     for missing in (first, max(files)):
         fewer = {name: text for name, text in files.items() if name != missing}
-        assert faults(fewer, document, usage), "a missing scenario is not detected"
+        assert faults(fewer, document), "a missing scenario is not detected"
     more = {**files, "01-again.txt": files[first]}
-    assert faults(more, document, usage), "a duplicate number is not detected"
-    assert faults({**files, first: "nothing"}, document, usage), "a missing title is not detected"
-    shorter = document.replace("| `status` |", "")
-    assert faults(files, shorter, usage), "a missing command is not detected"
+    assert faults(more, document), "a duplicate number is not detected"
+    assert faults({**files, first: "nothing"}, document), "a missing title is not detected"
+    assert faults(files, "nothing"), "a missing number is not detected"
+
+
+def check_commands(executable, files):
+    """Checks that --scenario-commands explains each command that a scenario uses."""
+    usage = run(executable, "--scenario-commands").stdout
+    explained = set(re.findall(r"(?m)^(\S+).*  \S", usage))
+    blocks = (block for text in files.values() for block in text.split("\n\n"))
+    used = {word for block in blocks
+            for word in re.findall(r"(?m)^[a-z][\w-]*", block.partition("\n----")[0])}
+    assert used and used <= explained, f"not explained: {used - explained}"
 
 
 def check_modes(executable, scenario):
@@ -84,11 +88,11 @@ def main():
     executable, folder, document = sys.argv[1], Path(sys.argv[2]), Path(sys.argv[3])
     paths = sorted(folder.glob("*.txt"))
     files = {path.name: path.read_text(encoding="utf-8") for path in paths}
-    usage = run(executable, "--scenario-commands").stdout
     text = document.read_text(encoding="utf-8")
-    wrong = faults(files, text, usage)
+    wrong = faults(files, text)
     print("\n".join(wrong))
-    check_lint(files, text, usage)
+    check_lint(files, text)
+    check_commands(executable, files)
     check_modes(executable, paths[0])
     played = run(executable, "--scenario", *paths)
     print(played.stdout + played.stderr)

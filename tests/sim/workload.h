@@ -1,5 +1,11 @@
-// The interface through which the simulator tests a service. docs/internals/testing.md explains how
-// to add a workload.
+// The interface through which the simulator tests a service. To add a workload:
+//
+// 1. Follow tests/sim/series or tests/sim/lock. Send requests through Calls (tests/sim/calls.h),
+//    which checks that each is answered exactly once and in time, and fails only for a reason. Add
+//    request_kinds() to test the service in degraded states.
+// 2. Include its header in tests/sim/workload.cpp, and add it to the end of the list there. This
+//    gives it the option --NAME-clients, its lines in the statistics, and a part in --shrink.
+// 3. List its sources in tests/sim/CMakeLists.txt.
 #pragma once
 
 #include <cstdint>

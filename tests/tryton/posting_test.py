@@ -1,5 +1,8 @@
 """Clerks post invoices in Tryton with the module of examples/tryton. After each test, the job and
-`ticketd series check` must account for every number. scripts/tryton starts this program."""
+`ticketd series check` must account for every number. scripts/tryton starts this program.
+
+The tests install the module with the manual's commands. They share one company, so begin with the
+first failure."""
 
 import contextlib
 import csv

@@ -10,7 +10,15 @@
 //
 // A block consists of commands and # comments. If the commands printed anything, ---- and their
 // transcript follow. An empty line ends the block. The comments before the first block are the
-// header.
+// header. `ticketd-sim --scenario-commands` lists the commands.
+//
+// Nothing fails unless a command says so, and no start waits for other members. Nodes are numbered
+// 1, 2, 3, and nodes that join get the next numbers. A message that was held back is delivered when
+// it is released, even if its link has been cut in the meantime. A `read` at a leader also sends
+// each kind of read of the other services, and none may be served sooner.
+//
+// If one of the simulator's checks fails, or `expect`, `await` or `stops`, the scenario fails, even
+// with --rewrite.
 #pragma once
 
 #include <cstddef>
