@@ -1,4 +1,4 @@
-"""The table `batches` of bench/cost: billing runs, set against their goals and PostgreSQL.
+"""The table `batches` of bench/cost: billing runs, beside PostgreSQL.
 
 Nodes without batches get pipelines and single takes instead."""
 
@@ -17,7 +17,7 @@ from records import APPLIED
 from servers import Failed, wait_until
 from tables import say, show
 
-GOALS = ["ascending", "postgresql", "random", "largest", "beside", "follower", "python", "restart"]
+PARTS = ["ascending", "postgresql", "random", "largest", "beside", "follower", "python", "restart"]
 RATE = "operations_per_second"
 SINGLES_PER_SECOND = 100
 # The references at the first restart, as a multiple of --filled.
@@ -41,7 +41,7 @@ def postgresql_at_its_best(given: argparse.Namespace, directory: Path) -> dict[b
 def rates(given: argparse.Namespace, series: Series) -> list[Any]:
     """Returns the results of the usual batches, and then those of the largest."""
     results = []
-    for size in (USUAL_BATCH, LARGEST_BATCH) if "largest" in given.goals else (USUAL_BATCH,):
+    for size in (USUAL_BATCH, LARGEST_BATCH) if "largest" in given.parts else (USUAL_BATCH,):
         load = series.bulk(size)
         label = f"ticketd, {order_name(series.ascending)}, {load}"
         found = series.run_until_idle(load)
@@ -74,7 +74,7 @@ def singles_beside(given: argparse.Namespace, series: Series) -> Rows:
             rate = (series.count() - before) / (time.monotonic() - begun)
         result = f"{found['latency_us']['p99'] / 1000:,.0f} ms, at {rate:,.0f} numbers/s"
         rows.append([f"99th percentile of {SINGLES_PER_SECOND} single takes per second, beside "
-                     f"{load}", result, "50 ms"])
+                     f"{load}", result])
     return rows
 
 
@@ -103,8 +103,7 @@ def follower_stall(given: argparse.Namespace, series: Series) -> Rows:
         wait_until(lambda: applied() >= missed, "the follower to catch up", interval_s=POLL_S)
     if cluster.metric(follower, 'ticketd_snapshots_total{action="installed"}'):
         raise Failed("the follower got a snapshot instead of the log")
-    return [["Longest stall of a follower that catches up under load", f"{max(waits_s):.2f} s",
-             "0.1 s"]]
+    return [["Longest stall of a follower that catches up under load", f"{max(waits_s):.2f} s"]]
 
 
 def from_python(given: argparse.Namespace, series: Series) -> Rows:
@@ -131,8 +130,7 @@ def from_python(given: argparse.Namespace, series: Series) -> Rows:
     if len(set(numbers)) != len(numbers):
         raise Failed("two references got the same number")
     note = "" if len(numbers) == 1_000_000 else f", extrapolated from {len(numbers):,}"
-    return [["One HTTP connection from Python, a million numbers", f"{seconds:,.1f} s{note}",
-             "20 s"]]
+    return [["One HTTP connection from Python, a million numbers", f"{seconds:,.1f} s{note}"]]
 
 
 def after_restart(given: argparse.Namespace, series: Series) -> Rows:
@@ -153,22 +151,21 @@ def after_restart(given: argparse.Namespace, series: Series) -> Rows:
         after = series.run(load, "--time", given.seconds)[RATE]
         rows.append([f"Share of the rate in the first {given.seconds:g} s after all nodes restart "
                      f"with {count / 1e6:.1f} million references, {load}",
-                     f"{after / before:.2f} ({after:,.0f} of {before:,.0f})", "0.5"])
+                     f"{after / before:.2f} ({after:,.0f} of {before:,.0f})"])
     return rows
 
 
-def rate_goals(ours: dict[bool, list[Any]], theirs: dict[bool, Any]) -> Rows:
-    def ratio(ascending: bool, goal: str) -> list[str]:
+def rate_rows(ours: dict[bool, list[Any]], theirs: dict[bool, Any]) -> Rows:
+    def ratio(ascending: bool) -> list[str]:
         return [f"Rate with {order_name(ascending)} UUIDs, times PostgreSQL's",
-                f"{ours[ascending][0][RATE] / theirs[ascending][RATE]:.1f}" if theirs else "–",
-                goal]
+                f"{ours[ascending][0][RATE] / theirs[ascending][RATE]:.1f}" if theirs else "–"]
     rows = []
     if True in ours:
-        rows += [ratio(True, "4"),
+        rows += [ratio(True),
                  ["Processor time for a number with an ascending UUID, on all nodes together",
-                  f"{ours[True][0]['cpu_us']:.1f} µs", "7 µs"]]
+                  f"{ours[True][0]['cpu_us']:.1f} µs"]]
     if False in ours:
-        rows.append(ratio(False, "2.5"))
+        rows.append(ratio(False))
     return rows
 
 
@@ -188,28 +185,28 @@ def show_rates(given: argparse.Namespace, ours: dict[bool, list[Any]],
 
 
 def cost_of_batches(given: argparse.Namespace, directory: Path) -> None:
-    goals = set(given.goals)
+    parts = set(given.parts)
     ours: dict[bool, list[Any]] = {}
     theirs: dict[bool, Any] = {}
     rows: Rows = []
     try:
         # The speed of a machine drifts, so PostgreSQL runs between its two counterparts.
-        if "ascending" in goals:
+        if "ascending" in parts:
             with filled_series(given, given.cluster, directory, ascending=True) as series:
                 ours[True] = rates(given, series)
-        if "postgresql" in goals:
+        if "postgresql" in parts:
             theirs = postgresql_at_its_best(given, directory)
-        if goals & {"random", "beside", "follower"}:
+        if parts & {"random", "beside", "follower"}:
             with filled_series(given, given.cluster, directory) as series:
-                if "random" in goals:
+                if "random" in parts:
                     ours[False] = rates(given, series)
-                rows += singles_beside(given, series) if "beside" in goals else []
-                rows += follower_stall(given, series) if "follower" in goals else []
-        for goal, measure in (("python", from_python), ("restart", after_restart)):
-            if goal in goals:
+                rows += singles_beside(given, series) if "beside" in parts else []
+                rows += follower_stall(given, series) if "follower" in parts else []
+        for part, measure in (("python", from_python), ("restart", after_restart)):
+            if part in parts:
                 with filled_series(given, given.cluster, directory) as series:
                     rows += measure(given, series)
     finally:  # a failure does not discard the earlier results
-        show(given, "Batches", ["", "Result", "Goal"], rate_goals(ours, theirs) + rows)
+        show(given, "Batches", ["", "Result"], rate_rows(ours, theirs) + rows)
         if ours or theirs:
             show_rates(given, ours, theirs)

@@ -86,14 +86,14 @@ class Compare(ProcessTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"\| Result \|\n.*\n(\| [^|]+ \| [\d.]+ \|\n){8}$")
 
-    def test_cost_measures_each_goal_of_batches(self):
+    def test_cost_measures_each_part_of_batches(self):
         done = subprocess.run(
             [sys.executable, "-B", ROOT / "bench/cost", "--only", "batches", "--filled", "200",
              "--cycle", "100", "--seconds", "0.1", "--ticketd", TICKETD,
              "--directory", self.new_cluster().directory / "cost"],
             capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stdout, r"\| Goal \|\n.*\n(\| [^|]+ \| [\d–][^|]* \|.*\n){9}\n")
+        self.assertRegex(done.stdout, r"\| Result \|\n.*\n(\| [^|]+ \| [\d–][^|]* \|\n){9}\n")
         self.assertRegex(done.stdout,
                          r"\n(\| ticketd, \w+, batches .*( \| -?[\d.,]+){8} \|\n){4}")
 
