@@ -57,13 +57,13 @@ BUGS = (
         ), test=VIEWS),
     Bug("closing-reads-one-page-of-periods",
         "commands see only the first 1,000 periods", (
-            Edit("cli/series/series_client.cpp", "while (all && all->more)", "while (false)"),
+            Edit("cli/series/series_client.cpp", "while (shown.more)", "while (false)"),
         ), test=VIEWS),
     Bug("import-skips-a-reference-between-batches",
         "an import does not look up the reference after each batch", (
-            Edit("cli/series/series_client.cpp",
-                 "on_document);\n    rest = rest.subspan(batch.size())",
-                 "on_document);\n    rest = rest.subspan(std::min(batch.size() + 1, rest.size()))"),
+            Edit("cli/series/pipeline.cpp",
+                 "});\n    rest = rest.subspan(some.size())",
+                 "});\n    rest = rest.subspan(std::min(some.size() + 1, rest.size()))"),
         ), test=COMMANDS),
     Bug("closing-includes-longer-labels",
         "`close` also prints the periods whose labels begin with the given one", (
@@ -86,8 +86,8 @@ BUGS = (
         ), test=COMMANDS),
     Bug("import-overlooks-a-refused-void",
         "an import succeeds although one of its voids was refused", (
-            Edit("cli/series/execution.cpp", "client.change_all(voids)",
-                 "(client.change_all(voids), found)"),
+            Edit("cli/series/execution.cpp", "found ? voids.finish() : found",
+                 "found ? (static_cast<void>(voids.finish()), found) : found"),
         ), test=COMMANDS),
     Bug("import-counts-gaps-of-one-period",
         "an import counts its gaps as if all numbers were of one period", (
