@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each cluster needs its own `job`.
+# Alert rules for Prometheus. Each cluster needs its own `job`, whose name begins with "tickets".
 groups:
   - name: ticketd
     rules:
@@ -10,6 +10,12 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}
+      - alert: TicketdScrapeFails
+        # A job that has never been scraped has no metric of ticketd, so only its name identifies it.
+        expr: up{job=~"tickets.*"} == 0 or (up == 0 and on (job) last_over_time(ticketd_ready[7d]))
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Prometheus cannot read {{ $labels.instance }}, so other alerts may stay silent: its page of targets says why"}
       - alert: TicketdOneFailureFromStopping
         expr: (sum by (job) (ticketd_is_voter) <= floor(max by (job) (ticketd_members{suffrage="voter"}) / 2) + 1 or max by (job) (ticketd_failed_voters) >= floor((max by (job) (ticketd_members{suffrage="voter"}) - 1) / 2)) and max by (job) (ticketd_members{suffrage="voter"}) > 2
         for: 5m

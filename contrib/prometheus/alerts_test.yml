@@ -53,6 +53,23 @@ tests:
       - eval_time: 1d
         alertname: TicketdNoLeader
         exp_alerts: [{exp_labels: {job: t, severity: critical}, exp_annotations: {summary: "No node is ready, so the cluster issues no numbers: `ticketd status` or /readyz says why"}}]
+  # No scrape of "tickets-eu" has ever worked. The job "t" is known by its metrics, and "shop" is not
+  # ticketd.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="tickets-eu",instance="a"}', values: '0x10'}
+      - {series: 'up{job="tickets-us",instance="a"}', values: '1x10'}
+      - {series: 'up{job="t",instance="a"}', values: '1x10'}
+      - {series: 'up{job="t",instance="b"}', values: '0x10'}
+      - {series: 'ticketd_ready{job="t",instance="a"}', values: '1x10'}
+      - {series: 'up{job="shop",instance="a"}', values: '0x10'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketdScrapeFails, exp_alerts: []}
+      - eval_time: 6m
+        alertname: TicketdScrapeFails
+        exp_alerts:
+          - {exp_labels: {job: tickets-eu, instance: a, severity: warning}, exp_annotations: {summary: "Prometheus cannot read a, so other alerts may stay silent: its page of targets says why"}}
+          - {exp_labels: {job: t, instance: b, severity: warning}, exp_annotations: {summary: "Prometheus cannot read b, so other alerts may stay silent: its page of targets says why"}}
   # A healthy cluster.
   - interval: 15s
     input_series:

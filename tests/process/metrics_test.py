@@ -3,26 +3,23 @@
 
 import importlib.util
 import json
+import os
 import re
-import shutil
 import subprocess
 import unittest
-import urllib.parse
 from collections import Counter
 from pathlib import Path
 
 from support import markdown
 from support.certificates import Certificate
-from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
+from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import Connection, NotConnected, curl, ticket
-from support.isolation import free_port
-from support.node import SERVING, spawn, ticketd
+from support.node import SERVING, TICKETD, ticketd
+from support.prometheus import ALERTS, NO_PROMETHEUS, Prometheus, documented_configuration
 from support.redis_client import redis_cli
 from support.tiers import tier
 
 ROOT = Path(__file__).resolve().parents[2]
-ALERTS = ROOT / "contrib/prometheus/alerts.yml"
-NO_PROMETHEUS = "" if shutil.which("prometheus") else absent("prometheus")
 
 FAMILY = re.compile(r"# HELP (?P<name>\S+) (?P<help>.+)\n# TYPE \S+ (?P<type>\w+)\n"
                     r"(?P<values>(?:[^#].*\n)+)")
@@ -270,50 +267,54 @@ class Metrics(ProcessTest):
                             f"{name}{{{labels}}}")
 
 
-class Prometheus:
-    """A Prometheus server that scrapes these nodes and evaluates the alert rules."""
-
-    def __init__(self, directory, nodes):
-        self.port = free_port()
-        config = directory / "prometheus.yml"
-        config.write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-            "rule_files": [str(ALERTS)],
-            "scrape_configs": [{"job_name": "tickets", "static_configs": [
-                {"targets": [node.http for node in nodes]}]}]}), "utf-8")
-        self.process = spawn(
-            [f"--config.file={config}", f"--storage.tsdb.path={directory / 'prometheus'}",
-             f"--web.listen-address=127.0.0.1:{self.port}", "--log.level=error"],
-            program=shutil.which("prometheus"),
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-
-    def get(self, path, **query):
-        url = f"http://127.0.0.1:{self.port}/api/v1/{path}?{urllib.parse.urlencode(query)}"
-        # While Prometheus is starting, it returns errors that are not JSON.
-        answer = subprocess.run(["curl", "-sf", url], check=False, stdout=subprocess.PIPE)
-        return json.loads(answer.stdout)["data"] if answer.stdout else {}
-
-    def query(self, expression):
-        """Returns the first value of the result, or None if it is empty."""
-        found = self.get("query", query=expression).get("result")
-        return float(found[0]["value"][1]) if found else None
-
-    def alerts(self):
-        return {alert["labels"]["alertname"]: alert["state"]
-                for alert in self.get("alerts").get("alerts", [])}
-
-    def close(self):
-        self.process.terminate()
-        self.process.wait()
-
-
 @tier("gate")
 @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
 class Scraped(ProcessTest):
+    def start_prometheus(self, directory, configuration):
+        prometheus = Prometheus(directory, configuration)
+        self.addCleanup(prometheus.close)
+        return prometheus
+
+    def follow_the_manual(self, directory):
+        """Creates the keys and users of the first cluster, and the folder for Prometheus."""
+        pages = markdown.joined("docs/operating/cluster.md", "docs/operating/monitoring.md")
+        steps = [block for block in re.findall(r"(?ms)^```sh\n(.*?)^```$", pages)
+                 if re.search("openssl req|add_user|for-prometheus", block)]
+        script = "".join(['ssh() { shift; "$@"; }\n', 'ticketd() { "$TICKETD" "$@"; }\n', *steps])
+        subprocess.run(["bash", "-ec", script.replace("/usr/share/ticketd", str(ALERTS.parent))],
+                       cwd=directory, env={**os.environ, "TICKETD": str(TICKETD)}, check=True,
+                       capture_output=True)
+        (directory / "etc").mkdir()
+        (directory / "tickets/for-prometheus").rename(directory / "etc/tickets")
+
+    def test_the_manuals_configuration_reads_a_protected_cluster_and_a_wrong_one_alerts(self):
+        cluster = self.new_cluster()
+        self.follow_the_manual(cluster.directory)
+        files = cluster.directory / "tickets"
+        nodes = [cluster.add(number) for number in (1, 2, 3)]
+        for node in nodes:
+            node.options += ["--cluster", ",".join(each.peer for each in nodes),
+                             "--access", files / "access",
+                             "--tls-cert", files / f"node-{node.id}/tls.pem",
+                             "--tls-key", files / f"node-{node.id}/tls.key"]
+            node.rejoin("--found", "yes", wait=False)
+        right = documented_configuration("docs/operating/monitoring.md", {
+            f"tickets-{node.id}.example:8000": node.http for node in nodes})
+        job = right.partition("scrape_configs:\n")[2]
+        lacking = [re.sub(f" *{key}:.*\n", "", job).replace(": tickets\n", f": tickets-{key}\n")
+                   for key in ("scheme", "tls_config", "authorization")]
+        prometheus = self.start_prometheus(cluster.directory / "etc", right + "".join(lacking))
+        wait_until(lambda: prometheus.query("sum(ticketd_ready)") == 3, "three ready nodes")
+        alerts = 'count(ALERTS{alertname="TicketdScrapeFails",job=~"%s"})'
+        wait_until(lambda: prometheus.query(alerts % "tickets-.*") == 9, "an alert for each target")
+        wait_until(lambda: prometheus.query(alerts % "tickets") is None, "no alert for the others")
+
     def test_a_real_prometheus_records_the_load_and_raises_an_alert_on_quorum_loss(self):
         cluster = self.new_cluster(3)
-        prometheus = Prometheus(cluster.directory, cluster.running)
-        self.addCleanup(prometheus.close)
+        job = {"job_name": "tickets",
+               "static_configs": [{"targets": [node.http for node in cluster.running]}]}
+        prometheus = self.start_prometheus(
+            cluster.directory, f"rule_files: ['{ALERTS}']\nscrape_configs: [{json.dumps(job)}]\n")
         wait_until(lambda: prometheus.query("sum(up)") == 3, "three scraped nodes")
         leader = cluster.leader()
         taken = [ticket(leader) for _ in range(100)]
