@@ -13,10 +13,12 @@ import unittest
 
 from support import markdown
 from support.certificates import Certificate
-from support.harness import ProcessTest, absent, main
+from support.harness import ProcessTest, absent, main, wait_until
 from support.http_client import curl
 from support.kubernetes_api import serving
 from support.node import ROOT, ticketd
+from support.prometheus import ALERTS, NO_PROMETHEUS, Prometheus, documented_configuration
+from support.tiers import tier
 
 try:
     import yaml
@@ -52,6 +54,7 @@ def chart_values():
 
 
 def documented_values():
+    """Returns the values in the page's table. Only the last release's page has one."""
     return {name.partition(".")[0]
             for names, _ in markdown.rows("docs/operating/kubernetes.md", "## Values")
             for name in markdown.names(names)}
@@ -257,8 +260,43 @@ class Chart(ChartTest):
             self.render(*shlex.split(" ".join(re.findall(r"--set\S* \S+", command))))
         self.assertLessEqual(documented_values(), chart_values())
 
-    def test_the_docs_name_every_value(self):
-        self.assertLessEqual(chart_values(), documented_values())
+    def test_a_comment_explains_every_value(self):
+        text = (ROOT / CHART / "values.yaml").read_text("utf-8")
+        self.assertEqual(chart_values(), set(re.findall(r"(?m)^#.*\n(\w+):", text)))
+
+    @tier("gate")
+    @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
+    def test_prometheus_reads_the_pods_as_the_manual_says(self):
+        objects = self.render("--namespace", "billing")
+        peers = objects["Service/tickets-peers"]["spec"]
+        self.assertEqual(("None", True), (peers["clusterIP"], peers["publishNotReadyAddresses"]))
+        nodes = objects["StatefulSet/tickets"]["spec"]
+        container, = nodes["template"]["spec"]["containers"]
+        variables = {each["name"]: each.get("value") for each in container["env"]}
+        cluster = self.new_cluster()
+        secret = {name: base64.b64decode(content)
+                  for name, content in objects["Secret/tickets"]["data"].items()}
+        for name, content in secret.items():
+            (cluster.directory / name).write_bytes(content)
+            (cluster.directory / name).chmod(0o440)
+        node = cluster.add(1, *(
+            f"--{name}=" + variables[f"TICKETD_{name.upper()}"].replace(
+                "/etc/ticketd", str(cluster.directory))
+            for name in ("access", "tls_cert", "tls_key", "client_tls"))).start()
+        files = cluster.directory / "tickets"
+        files.mkdir()
+        shutil.copy(ALERTS, files)
+        for command in (documented("token-monitoring"), documented("> ca.pem")):
+            key, file = re.search(r"{\.data\.(\S+)}' \| base64 -d > (\S+)", command).groups()
+            (files / file).write_bytes(secret[key.replace("\\", "")])
+        port, = (each["containerPort"] for each in container["ports"] if each["name"] == "http")
+        # One node stands in for all pods.
+        targets = {f"tickets-{number}.{nodes['serviceName']}.billing:{port}": node.http
+                   for number in range(nodes["replicas"])}
+        prometheus = Prometheus(cluster.directory,
+                                documented_configuration("docs/operating/kubernetes.md", targets))
+        self.addCleanup(prometheus.close)
+        wait_until(lambda: prometheus.query("ticketd_ready") == 1, "a scraped node")
 
 
 if __name__ == "__main__":
