@@ -5,6 +5,15 @@
 #   docker compose -f contrib/compose.yaml exec tickets-1 ticketd found    # only the first time
 #   token=$(docker compose -f contrib/compose.yaml exec -T tickets-1 head -n 1 /key/app.token)
 #   curl -u "app:$token" -X POST http://127.0.0.1:8000/seq/events
+#
+# The nodes have the ports 8000 to 8002. Add --build to `up` to compile a newer version. Do not use
+# --scale, because its containers share one name.
+#
+# The user `app` may take ids and locks, read, and see the status. To add a user, append its line
+# (see "Permissions" in docs/operating/security.md) to the access file:
+#
+#   docker compose -f contrib/compose.yaml run --rm --entrypoint sh key \
+#       -c 'echo "LINE" >> /var/lib/ticketd/access'
 name: ticketd
 
 x-node: &node

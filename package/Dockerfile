@@ -19,6 +19,7 @@ ENV TICKETD_HOST=0.0.0.0
 USER 990
 VOLUME /var/lib/ticketd
 EXPOSE 8000 9000
-# A node with much data may take long to start.
+# The check finds the node by its data in TICKETD_PATH, or else at 127.0.0.1:9000. A node with much
+# data may take long to start.
 HEALTHCHECK --start-period=10m CMD ["ticketd", "status", "--live"]
 ENTRYPOINT ["ticketd"]

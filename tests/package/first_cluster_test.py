@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Types the commands of docs/operating/cluster.md, and of "Three machines" in
-docs/operating/installing.md, on three minimal Debian systems each. The nightly job of
-docs/locks/command.md is run by the real cron."""
+"""Types the commands of docs/operating/cluster.md on three minimal Debian systems, and then the
+runbooks for a restore and a new machine. The real cron runs the nightly job of
+docs/locks/command.md."""
 
 import base64
 import re
@@ -18,7 +18,6 @@ from machines import Network, write_program
 from root_test import FAST, packages, require_mmdebstrap
 
 WITH_TLS = [f"tickets-{number}.example" for number in (1, 2, 3)]
-IN_PRODUCTION = [f"tickets-{number}" for number in (1, 2, 3)]
 END = "--- end of a block at "
 CRON_FILES = ("usr/sbin/cron", "etc/pam.d/cron")
 
@@ -41,7 +40,7 @@ class FirstCluster(unittest.TestCase):
         packages.require(f"/{CRON_FILES[0]}", "cron")
         directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
         cls.addClassCleanup(shutil.rmtree, directory)
-        cls.network = Network(directory, WITH_TLS + IN_PRODUCTION)
+        cls.network = Network(directory, WITH_TLS)
 
     def test_the_documented_commands_start_a_healthy_cluster(self) -> None:
         text = (ROOT / "docs/operating/cluster.md").read_text("utf-8")
@@ -60,6 +59,8 @@ class FirstCluster(unittest.TestCase):
         for path in ("/status", "/register"):
             self.assertRegex(self.open_page(url.replace("/status", path), user),
                              r"(?s)<html.*invoices")
+        self.assert_is_closed(WITH_TLS[0])
+        self.run_the_nightly_job()
         self.follow_checklist(text)
         self.rehearse_a_recovery()
         self.follow_runbook()
@@ -96,10 +97,17 @@ class FirstCluster(unittest.TestCase):
         self.assertIn("last number: INV-2026-00001", printed.splitlines(), printed)
 
     def follow_runbook(self) -> None:
-        """Restores the backup that lacks the first invoice on the same machines."""
+        """Restores the backup that lacks the first invoice on the same machines. On two of
+        them, the data directory is a mount point."""
         empty, restore, start = blocks(section("docs/operating/backups.md", "Restore the cluster"))
+        for name in WITH_TLS[:2]:
+            self.network.type_at(name, f"""systemctl disable --now ticketd
+                mkdir -m 700 /var/lib/ticketd/lost+found
+                mount --bind /var/lib/ticketd /var/lib/ticketd
+                systemctl start ticketd""")
         for name in WITH_TLS:
-            self.network.type_at(name, f"{empty}rm /tmp/enabled-timer")
+            self.network.type_at(name, f"""{empty}rm /tmp/enabled-timer
+                test -f /var/lib/ticketd/old-*/data.mdb""")
         restore = f"{restore.strip()} --yes --config /etc/ticketd/ticketd.conf"
         self.network.type_at(WITH_TLS[0], f"""mkdir -p /var/backups
             cp /var/lib/ticketd-backup/hour-* /var/backups/tickets
@@ -117,11 +125,18 @@ class FirstCluster(unittest.TestCase):
         self.assertRegex(self.network.type_at(WITH_TLS[0], "ticketd next trial-ids"), r"^\d{16}$")
 
     def replace_a_machine(self, name: str) -> None:
+        """Gives the machine a new disk, and then copies its files. Both times, root owns them."""
+        new_disk, = blocks(section("docs/operating/running.md", "Replace a disk"))
         prepare, = blocks(section("docs/operating/running.md", "Replace a machine"))
+        healthy = "until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done"
         self.network.type_at(name, f"""systemctl disable --now ticketd
-            rm -r /var/lib/ticketd/* /tmp/enabled-timer
+            mount -t tmpfs -o mode=755 disk /var/lib/ticketd
+            {new_disk}{healthy}""")
+        self.network.type_at(name, f"""systemctl disable --now ticketd
+            rm /tmp/enabled-timer
+            chown -R root: /etc/ticketd /var/lib/ticketd
             {prepare}systemctl start ticketd
-            until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done
+            {healthy}
             test -f /tmp/enabled-timer
             systemctl start ticketd-backup""")
 
@@ -137,39 +152,27 @@ class FirstCluster(unittest.TestCase):
         with urllib.request.urlopen(request, timeout=20, context=tls) as response:
             return response.read().decode()
 
-    def test_after_the_documented_installation_cron_runs_the_job_on_one_machine(self) -> None:
-        at_home, on_each = blocks(section("docs/operating/installing.md", "Three machines"))
+    def run_the_nightly_job(self) -> None:
         table, = blocks(section("docs/locks/command.md", "A nightly job on three machines"),
                         "crontab")
-        # Stands in for the build, which has its own tests.
-        write_program(self.network.directory / "scripts/package", f"""#!/bin/sh -e
-            mkdir -p build/release
-            cp '{self.network.package}' '{BUILD}/ticketd' build/release""")
-        self.enterContext(self.network.machines(IN_PRODUCTION))
-        self.network.type(at_home)
-        for name in IN_PRODUCTION:
-            self.network.type_at(name, on_each)
-        self.network.type_at(IN_PRODUCTION[0], "ticketd found")
-        self.network.type_at(IN_PRODUCTION[0], "timeout 30 sh -c 'until ticketd status --check; "
-                                               "do sleep 0.05; done'")
-        self.assert_is_closed(IN_PRODUCTION[0])
         # On the first machine, the job is missing.
-        for name in IN_PRODUCTION[1:]:
+        for name in WITH_TLS[1:]:
             write_program(self.network.directory / name / "usr/local/bin/send-invoices",
                           "#!/bin/sh\necho sent\n")
-        failed, ran, gave_up = (self.run_cron(name, table) for name in IN_PRODUCTION)
+        failed, ran, gave_up = (self.run_cron(name, table) for name in WITH_TLS)
         self.assertRegex("\n".join(failed), "ticketd: .*send-invoices")
         self.assertEqual((["sent"], []), (ran, gave_up))
 
     def assert_is_closed(self, name: str) -> None:
         """Only the application takes ids and locks. An upgrade reports an open node."""
-        printed = self.network.type(f"""for target in seq/orders 'lock/job?owner=me'; do
-                post="curl -s -o /dev/null -w %{{http_code}}, -X POST http://{name}:8000/$target"
-                $post
-                $post --oauth2-bearer "$(head -n 1 app.token)"
+        printed = self.network.type(f"""cd tickets
+            for target in seq/orders 'lock/job?owner=me'; do
+                post="curl -s --cacert ca.pem -o /dev/null -w %{{http_code}}, -X POST"
+                $post "https://{name}:8000/$target"
+                $post "https://{name}:8000/$target" --oauth2-bearer "$(head -n 1 shop.token)"
             done""")
         self.assertEqual("401,200,401,200,", printed.strip())
-        upgrade = "dpkg -i ticketd_*.deb 2>&1"
+        upgrade = "dpkg -i /tmp/ticketd_*.deb 2>&1"
         self.assertNotIn("would not start", self.network.type_at(name, upgrade))
         printed = self.network.type_at(name, f"""file=/etc/ticketd/ticketd.conf
             sed -i.closed /^access/d $file

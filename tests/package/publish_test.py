@@ -136,6 +136,22 @@ class Publishing(unittest.TestCase):
         self.assertCountEqual([name for name in files if not re.search("dbgsym|arm|aarch", name)],
                               re.findall(r"(?m)^\| `(\S+7\.8\.9\S+)`", page))
 
+    def test_the_manuals_command_verifies_a_download_of_some_files_and_notices_damage(self):
+        self.run_job("publish")
+        page = (ROOT / "docs/operating/installing.md").read_text("utf-8")
+        section = page.partition("\n## Download\n")[2].partition("\n## ")[0]
+        commands = "".join(re.findall(r"(?m)^    .*\n", section))
+        download = self.checkout / "download"
+        download.mkdir()
+        package = "ticketd_7.8.9_trixie_amd64.deb"
+        for name in ("SHA256SUMS", package):
+            shutil.copy(self.github / "public" / name, download)
+        for code, verdict in ((0, "OK"), (1, "FAILED")):
+            done = subprocess.run(["bash", "-euc", commands], cwd=download, check=False,
+                                  capture_output=True, text=True, env={"PATH": os.defpath})
+            self.assertEqual((code, f"{package}: {verdict}\n"), (done.returncode, done.stdout))
+            (download / package).write_text("damaged", "ascii")
+
     def test_only_the_last_job_may_write_and_it_never_runs_for_a_wrong_tag(self):
         self.assertEqual({"contents": "read"}, self.workflow["permissions"])
         self.assertCountEqual([name for name, job in self.jobs.items() if "permissions" not in job],
