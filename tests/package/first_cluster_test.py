@@ -101,7 +101,7 @@ class FirstCluster(unittest.TestCase):
         them, the data directory is a mount point."""
         empty, restore, start = blocks(section("docs/operating/backups.md", "Restore the cluster"))
         for name in WITH_TLS[:2]:
-            self.network.type_at(name, f"""systemctl disable --now ticketd
+            self.network.type_at(name, """systemctl disable --now ticketd
                 mkdir -m 700 /var/lib/ticketd/lost+found
                 mount --bind /var/lib/ticketd /var/lib/ticketd
                 systemctl start ticketd""")

@@ -18,7 +18,6 @@ from support.http_client import curl
 from support.kubernetes_api import serving
 from support.node import ROOT, ticketd
 from support.prometheus import ALERTS, NO_PROMETHEUS, Prometheus, documented_configuration
-from support.tiers import tier
 
 try:
     import yaml
@@ -264,32 +263,40 @@ class Chart(ChartTest):
         text = (ROOT / CHART / "values.yaml").read_text("utf-8")
         self.assertEqual(chart_values(), set(re.findall(r"(?m)^#.*\n(\w+):", text)))
 
-    @tier("gate")
-    @unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
-    def test_prometheus_reads_the_pods_as_the_manual_says(self):
-        objects = self.render("--namespace", "billing")
-        peers = objects["Service/tickets-peers"]["spec"]
-        self.assertEqual(("None", True), (peers["clusterIP"], peers["publishNotReadyAddresses"]))
-        nodes = objects["StatefulSet/tickets"]["spec"]
-        container, = nodes["template"]["spec"]["containers"]
-        variables = {each["name"]: each.get("value") for each in container["env"]}
-        cluster = self.new_cluster()
-        secret = {name: base64.b64decode(content)
-                  for name, content in objects["Secret/tickets"]["data"].items()}
+
+@unittest.skipIf(NO_PROMETHEUS, NO_PROMETHEUS)
+class Scraping(ChartTest):
+    def start_node(self, cluster, container, secret):
+        """Starts a node with the pod's access file, certificate and setting for TLS."""
         for name, content in secret.items():
             (cluster.directory / name).write_bytes(content)
             (cluster.directory / name).chmod(0o440)
-        node = cluster.add(1, *(
-            f"--{name}=" + variables[f"TICKETD_{name.upper()}"].replace(
-                "/etc/ticketd", str(cluster.directory))
-            for name in ("access", "tls_cert", "tls_key", "client_tls"))).start()
-        files = cluster.directory / "tickets"
-        files.mkdir()
-        shutil.copy(ALERTS, files)
+        variables = {each["name"]: each.get("value") for each in container["env"]}
+        options = [f"--{name}={variables[f'TICKETD_{name.upper()}']}"
+                   for name in ("access", "tls_cert", "tls_key", "client_tls")]
+        return cluster.add(1, *(each.replace("/etc/ticketd", str(cluster.directory))
+                                for each in options)).start()
+
+    def fetch_files(self, folder, secret):
+        """Does what the manual's kubectl commands do."""
+        folder.mkdir()
+        shutil.copy(ALERTS, folder)
         for command in (documented("token-monitoring"), documented("> ca.pem")):
             key, file = re.search(r"{\.data\.(\S+)}' \| base64 -d > (\S+)", command).groups()
-            (files / file).write_bytes(secret[key.replace("\\", "")])
+            (folder / file).write_bytes(secret[key.replace("\\", "")])
+
+    def test_prometheus_reads_the_pods_as_the_manual_says(self):
+        objects = self.render("--namespace", "billing")
+        nodes = objects["StatefulSet/tickets"]["spec"]
+        peers = objects[f"Service/{nodes['serviceName']}"]["spec"]
+        self.assertEqual(("None", True), (peers["clusterIP"], peers["publishNotReadyAddresses"]))
+        container, = nodes["template"]["spec"]["containers"]
         port, = (each["containerPort"] for each in container["ports"] if each["name"] == "http")
+        secret = {name: base64.b64decode(content)
+                  for name, content in objects["Secret/tickets"]["data"].items()}
+        cluster = self.new_cluster()
+        node = self.start_node(cluster, container, secret)
+        self.fetch_files(cluster.directory / "tickets", secret)
         # One node stands in for all pods.
         targets = {f"tickets-{number}.{nodes['serviceName']}.billing:{port}": node.http
                    for number in range(nodes["replicas"])}
