@@ -101,10 +101,8 @@ class FirstCluster(unittest.TestCase):
         them, the data directory is a mount point."""
         empty, restore, start = blocks(section("docs/operating/backups.md", "Restore the cluster"))
         for name in WITH_TLS[:2]:
-            self.network.type_at(name, """systemctl disable --now ticketd
-                mkdir -m 700 /var/lib/ticketd/lost+found
-                mount --bind /var/lib/ticketd /var/lib/ticketd
-                systemctl start ticketd""")
+            self.network.mount(name, "/var/lib/ticketd", "--bind")
+            self.network.type_at(name, "mkdir -m 700 /var/lib/ticketd/lost+found")
         for name in WITH_TLS:
             self.network.type_at(name, f"""{empty}rm /tmp/enabled-timer
                 test -f /var/lib/ticketd/old-*/data.mdb""")
@@ -129,9 +127,9 @@ class FirstCluster(unittest.TestCase):
         new_disk, = blocks(section("docs/operating/running.md", "Replace a disk"))
         prepare, = blocks(section("docs/operating/running.md", "Replace a machine"))
         healthy = "until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done"
-        self.network.type_at(name, f"""systemctl disable --now ticketd
-            mount -t tmpfs -o mode=755 disk /var/lib/ticketd
-            {new_disk}{healthy}""")
+        self.network.type_at(name, "systemctl disable --now ticketd")
+        self.network.mount(name, "/var/lib/ticketd", "--types=tmpfs", "--options=mode=755")
+        self.network.type_at(name, new_disk + healthy)
         self.network.type_at(name, f"""systemctl disable --now ticketd
             rm /tmp/enabled-timer
             chown -R root: /etc/ticketd /var/lib/ticketd
