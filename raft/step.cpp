@@ -83,8 +83,9 @@ void Node::State::answer_older_term(MemberId from, const Message& message) {
                               .index = append->prev_log_index,
                               .conflict_index = {},
                               .conflict_term = {}});
-  } else if (const auto* heartbeat = std::get_if<HeartbeatRequest>(&message)) {
-    send(from, HeartbeatResponse{.term = term, .round = heartbeat->round});
+  } else if (std::holds_alternative<HeartbeatRequest>(message)) {
+    // Round 0 confirms no read. The sender may lead again in our term, and count its rounds anew.
+    send(from, HeartbeatResponse{.term = term, .round = 0});
   } else if (const auto* snapshot = std::get_if<SnapshotRequest>(&message)) {
     send(from, SnapshotResponse{.term = term,
                                 .snapshot_id = snapshot->chunk.snapshot_id,

@@ -67,7 +67,7 @@ TEST_CASE("a heartbeat that has overtaken entries cannot confirm a deposed leade
   const HeartbeatRequest heartbeat{Term(1), Index(1), 7};
   stage.node().step(stage.now(), {member(3), member(1), heartbeat, true});
   stage.carry_out();
-  CHECK(stage.take_one<HeartbeatResponse>() == HeartbeatResponse{Term(2), 7});
+  CHECK(stage.take_one<HeartbeatResponse>() == HeartbeatResponse{Term(2), 0});
   CHECK(stage.applied.empty());
 }
 

@@ -104,6 +104,26 @@ TEST_CASE("rounds to far members overlap, and each confirms only the reads that 
   CHECK(stage.reads.size() == 4);
 }
 
+TEST_CASE("the answer to a heartbeat of an earlier term confirms no read in a later one") {
+  Start start;
+  start.configuration = voters({1, 2, 3, 4, 5});
+  Stage leader(at_term(4, start));
+  leader.lead({2, 3});
+  leader.sent.clear();
+  read(leader);
+  leader.carry_out();
+  const std::uint64_t round = leader.take_one<HeartbeatRequest>(2).round;
+  for (const std::uint64_t member : {2U, 3U}) {
+    start.self = member;
+    Stage follower(at_term(5, start));
+    follower.receive(1, HeartbeatRequest{Term(3), Index(0), round});
+    leader.receive(member, follower.take_one<HeartbeatResponse>(1));
+  }
+  CHECK(leader.reads.empty());
+  for (const std::uint64_t member : {2U, 3U}) answer(leader, member, round);
+  CHECK(leader.reads.size() == 1);
+}
+
 TEST_CASE("if a heartbeat round is lost, the leader repeats it with the next heartbeat") {
   Stage stage = leader_of_five();
   read(stage);

@@ -100,7 +100,11 @@ BUGS = (
     Bug("older-round-confirms-a-read", "a round also confirms the reads that came after it", (
         Edit("raft/reads.cpp", "reads.waiting.front().round <= answered;",
              "(reads.waiting.front().round <= answered || !read_answers.empty());"),),
-        test="test_raft"),
+        test="tests/sim/scenarios/37-a-delayed-heartbeat-answer-confirms-a-later-read.txt"),
+    Bug("round-of-an-older-term-confirms-a-read",
+        "the answer to a heartbeat of an earlier term names its round", (
+            Edit("raft/step.cpp", ".round = 0});",
+                 ".round = std::get<HeartbeatRequest>(message).round});"),), test="test_raft"),
     Bug("read-before-own-commit",
         "a new leader answers reads before it has committed an entry of its term", (
         Edit("raft/reads.cpp",
