@@ -16,7 +16,7 @@ Connection::Connection(serve::Connection& connection, Server& server)
     : connection_(connection),
       server_(server),
       if_follower_(server.options().forward || connection.is_unix() ? ticket::IfFollower::kForward
-                                                                  : ticket::IfFollower::kRefuse),
+                                                                    : ticket::IfFollower::kRefuse),
       share_(server.options().budget),
       parser_(server.options().request, std::bind_front(&Connection::admit_batch, this)),
       dispatcher_(*this, connection, server) {}
@@ -97,15 +97,21 @@ bool Connection::has_to_ask() {
     ++next_to_ask_;
   }
   if (next_to_ask_ == pipeline_.end()) return false;
-  const Call* call = pipeline_.at(next_to_ask_).call.get();
-  return may_start(call != nullptr ? call->order : Order::kChange);
+  return may_start(pipeline_.at(next_to_ask_).order);
 }
 
 /// Uses a loop instead of recursion, because a command may be answered while it starts.
 void Connection::start_ready() {
   if (std::exchange(asking_, true)) return;
   while (serving() && has_to_ask()) {
-    pipeline_.at(next_to_ask_).call ? start_call(next_to_ask_) : start_request(next_to_ask_);
+    const Pipeline::Slot& slot = pipeline_.at(next_to_ask_);
+    if (slot.call != nullptr) {
+      start_call(next_to_ask_);
+    } else if (slot.order == Order::kRead) {
+      start_read(next_to_ask_);
+    } else {
+      start_change(next_to_ask_);
+    }
   }
   asking_ = false;
 }
@@ -127,35 +133,37 @@ void Connection::tell_if_slow(const metrics::Request& counted, std::string_view 
   serve::SlowRequests* slow = server_.options().slow_requests;
   if (slow == nullptr || !slow->is_slow(counted)) return;
   slow->log({.counted = counted,
-              .protocol = connection_.transport() == serve::Transport::kTls ? "rediss" : "redis",
-              .client = connection_.client().address(),
-              .subject = {"sequence", std::string(sequence)}});
+             .protocol = connection_.transport() == serve::Transport::kTls ? "rediss" : "redis",
+             .client = connection_.client().address(),
+             .subject = {"sequence", std::string(sequence)}});
 }
 
 // --- Calls ---------------------------------------------------------------------------------------
 
 void Connection::add(std::unique_ptr<Call> call) {
-  const Order order = call->order;
-  const std::uint64_t place =
-      pipeline_.push(std::move(call), dispatcher_.session().protocol, connection_.batch_time());
-  if (order == Order::kIndependent) start_call(place);
+  const std::uint64_t place = call->place_ = pipeline_.end();
+  pipeline_.push(std::move(call), dispatcher_.session().protocol, connection_.batch_time());
+  if (pipeline_.at(place).order == Order::kIndependent) start_call(place);
 }
 
 void Connection::start_call(std::uint64_t place) {
   Call& call = *pipeline_.start(place).call;
-  call.place_ = place;
   begin_run(call.order);
   call.start(*this);
 }
 
+Call* Connection::waiting_after(const Call& call, std::size_t between) {
+  const std::uint64_t place = call.place_ + between + 1;
+  const bool waits = place < pipeline_.end() && pipeline_.at(place).is_asked();
+  return waits ? pipeline_.at(place).call.get() : nullptr;
+}
+
 std::vector<std::unique_ptr<Call>> Connection::take_successors(Call& call, std::size_t max) {
-  const auto is_successor = [&](std::uint64_t place) {
-    if (place == pipeline_.end() || !pipeline_.at(place).is_asked()) return false;
-    const Call* other = pipeline_.at(place).call.get();
+  const auto is_successor = [&](const Call* other) {
     return other != nullptr && typeid(*other) == typeid(call);
   };
   std::size_t count = 0;
-  while (count < max && is_successor(call.place_ + count + 1)) ++count;
+  while (count < max && is_successor(waiting_after(call, count))) ++count;
   std::vector<std::unique_ptr<Call>> successors(count);
   for (std::size_t i = 0; i < count; ++i) {
     successors[i] = std::move(pipeline_.start(call.place_ + i + 1).call);
@@ -211,22 +219,33 @@ void Connection::take_repeats(ticket::Request& request, std::string_view& input)
   server_.count_commands(repeats);
 }
 
-/// Passes a request to the service. When forwarding, the requests that follow it join its group.
-void Connection::start_request(std::uint64_t place) {
-  ticket::Request first = pipeline_.take_request(place);
-  begin_run(Order::kChange);
-  const bool forwards = if_follower_ == ticket::IfFollower::kForward;
+ticket::Request Connection::take_request(std::uint64_t place) {
+  begin_run(pipeline_.at(place).order);
+  return pipeline_.take_request(place);
+}
+
+void Connection::start_read(std::uint64_t place) {
+  ask_together(
+      server_.tickets(), {take_request(place)}, if_follower_,
+      [this, place](const ticket::GroupAnswer& all) { on_done(place, ticket::answer_at(all, 0)); });
+}
+
+void Connection::start_change(std::uint64_t place) {
+  ticket::Request first = take_request(place);
+  // A group of changes with idempotency keys can be repeated at a new leader. With a read, it could
+  // not: the read would then see the changes that follow it.
+  const bool takes_reads = first.key.empty();
   std::size_t size = first.times;
   std::vector<ticket::Request> group;
   std::vector<std::uint64_t> places;
-  for (std::uint64_t next = place + 1; forwards && next < pipeline_.end(); ++next) {
+  for (std::uint64_t next = place + 1; next < pipeline_.end(); ++next) {
     const Pipeline::Slot& slot = pipeline_.at(next);
     if (!slot.is_asked()) continue;
     if (slot.call != nullptr || size + slot.times > ticket::kMaxGroup) break;
+    if (slot.order == Order::kRead && !takes_reads) break;
     size += slot.times;
-    group.push_back(pipeline_.take_request(next));
+    group.push_back(take_request(next));
     places.push_back(next);
-    begin_run(Order::kChange);
   }
   if (group.empty()) {
     return server_.tickets().ask(
@@ -235,15 +254,38 @@ void Connection::start_request(std::uint64_t place) {
   }
   group.insert(group.begin(), std::move(first));
   places.insert(places.begin(), place);
-  auto answered = [this, places = std::move(places)](const ticket::GroupAnswer& all) {
-    for (std::size_t i = 0; i < places.size(); ++i) on_done(places[i], ticket::answer_at(all, i));
-  };
-  server_.tickets().ask(std::move(group), if_follower_, std::move(answered));
+  server_.tickets().ask(std::move(group), if_follower_,
+                        [this, places = std::move(places)](const ticket::GroupAnswer& all) {
+                          on_group(places, all);
+                        });
+}
+
+/// If the group was refused, its reads start again by themselves, since a cluster that refuses
+/// changes may still serve them. If its outcome is unknown, they fail, because they could now see
+/// the changes that follow them.
+void Connection::on_group(const std::vector<std::uint64_t>& places,
+                          const ticket::GroupAnswer& all) {
+  // Hold back all commands until each read is in its place again.
+  begin_run(Order::kAlone);
+  const auto* unknown = std::get_if<services::Unknown>(&all);
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const bool is_read = pipeline_.at(places[i]).order == Order::kRead;
+    if (is_read && std::holds_alternative<services::Refusal>(all)) {
+      pipeline_.put_read_back(places[i]);
+      next_to_ask_ = std::min(next_to_ask_, places[i]);
+      end_run(Order::kRead);
+    } else if (is_read && unknown != nullptr) {
+      on_done(places[i], refusal_of_read(*unknown));
+    } else {
+      on_done(places[i], ticket::answer_at(all, i));
+    }
+  }
+  end_run(Order::kAlone);
 }
 
 void Connection::on_done(std::uint64_t place, const ticket::Answer& outcome) {
+  const Pipeline::Slot& slot = pipeline_.at(place);
   if (serving()) {
-    const Pipeline::Slot& slot = pipeline_.at(place);
     const metrics::Outcome counted = ticket::outcome_of(outcome);
     if (counted != metrics::Outcome::kRedirected) tell_if_slow(slot.counted, slot.text);
     if (const auto* done = std::get_if<ticket::Done>(&outcome)) {
@@ -255,7 +297,7 @@ void Connection::on_done(std::uint64_t place, const ticket::Answer& outcome) {
       pipeline_.answer_written(place, counted, std::move(bytes));
     }
   }
-  end_run(Order::kChange);
+  end_run(slot.order);
 }
 
 }  // namespace ticketd::redis

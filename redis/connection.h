@@ -27,9 +27,9 @@ namespace ticketd::redis {
 /// on the event loop's thread.
 ///
 /// Commands take effect in the order in which they were sent (see Order). A ticket::Request is
-/// ordered like a call of Order::kChange, but needs no allocation. When forwarding to the leader,
-/// the connection sends consecutive ones as one group. Only one group runs at a time, because
-/// separate writes could be reordered when they are retried after a change of leader.
+/// ordered like a call, but needs no allocation. A change takes the requests that wait behind it
+/// along, reads too, as one group in one log entry. When forwarding to the leader, only one group
+/// runs at a time, because separate writes could be reordered when they are retried.
 class Connection final : public serve::Protocol {
  public:
   /// `connection` owns this object. `server` must stay valid until the connection is closed.
@@ -64,8 +64,11 @@ class Connection final : public serve::Protocol {
   template <class Write>
   void answer(Call& call, metrics::Outcome outcome, Write write);
   void answer_encoded(Call& call, metrics::Outcome outcome, std::string bytes);
-  /// Returns up to `max` calls of the same class that directly follow `call`, which is starting.
-  /// `call` then needs one more answer() for each of them, and only the last one destroys it.
+  /// Returns the call that follows `call` with `between` other commands in between, or null if that
+  /// command is no call that waits to start.
+  Call* waiting_after(const Call& call, std::size_t between);
+  /// Returns up to `max` waiting calls of the same class that directly follow `call`. `call` then
+  /// needs one more answer() for each of them, and only the last one destroys it.
   std::vector<std::unique_ptr<Call>> take_successors(Call& call, std::size_t max);
   /// Calls on_leader() as soon as a leader is known, or when the wait times out. Holds back later
   /// commands until then, because they may depend on the result. Ends a canceled call instead.
@@ -102,7 +105,10 @@ class Connection final : public serve::Protocol {
   void tell_if_slow(const metrics::Request& counted, std::string_view sequence);
 
   void take_repeats(ticket::Request& request, std::string_view& input);
-  void start_request(std::uint64_t place);
+  void start_read(std::uint64_t place);
+  void start_change(std::uint64_t place);
+  ticket::Request take_request(std::uint64_t place);
+  void on_group(const std::vector<std::uint64_t>& places, const ticket::GroupAnswer& all);
   void on_done(std::uint64_t place, const ticket::Answer& outcome);
 
   serve::Connection& connection_;

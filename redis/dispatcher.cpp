@@ -115,9 +115,9 @@ void Dispatcher::carry_out(const Command& command, Arguments arguments, std::str
   } else {
     return reply_at_once(command, arguments);
   }
-  // Commands for counters and series start later, so that the rest of the input can join them.
-  const bool is_grouped =
-      command.id == CommandId::kOfCounters || command.id == CommandId::kOfSeries;
+  // Commands for counters, series and locks start later, so that the rest of the input can join.
+  const bool is_grouped = command.id == CommandId::kOfCounters ||
+                          command.id == CommandId::kOfSeries || is_lock_command(command);
   if (!is_grouped) connection_.start_ready();
 }
 

@@ -8,12 +8,11 @@
 
 namespace ticketd::redis {
 
-std::uint64_t Pipeline::push(std::unique_ptr<Call> call, Protocol protocol,
-                             metrics::Clock::time_point now) {
+void Pipeline::push(std::unique_ptr<Call> call, Protocol protocol, metrics::Clock::time_point now) {
   Slot& slot = push_slot(Slot::State::kAsked, protocol, call->bytes_at_most);
   slot.counted = {.operation = call->operation, .came = now};
+  slot.order = call->order;
   slot.call = std::move(call);
-  return ring_.end() - 1;
 }
 
 void Pipeline::push(ticket::Request&& request, Shape shape, Protocol protocol,
@@ -21,8 +20,10 @@ void Pipeline::push(ticket::Request&& request, Shape shape, Protocol protocol,
   Slot& slot = push_slot(Slot::State::kAsked, protocol, bytes_at_most(request));
   slot.shape = shape;
   slot.times = request.times;
-  slot.counted = {.operation = takes_numbers(request.kind) ? &metrics::kTake : &metrics::kAdvance,
-                  .came = now};
+  const bool is_read = request.kind == ticket::Kind::kRead;
+  const auto* change = takes_numbers(request.kind) ? &metrics::kTake : &metrics::kAdvance;
+  slot.order = is_read ? Order::kRead : Order::kChange;
+  slot.counted = {.operation = is_read ? &metrics::kRead : change, .came = now};
   size_ += request.times - 1;
   slot.request = std::move(request);
 }
@@ -55,6 +56,13 @@ ticket::Request Pipeline::take_request(std::uint64_t place) {
   Slot& slot = start(place);
   slot.text.append(slot.request.sequence);  // take_ready() has cleared it
   return std::move(slot.request);
+}
+
+void Pipeline::put_read_back(std::uint64_t place) {
+  Slot& slot = ring_.at(place);
+  ENSURE(slot.state == Slot::State::kWaiting && slot.order == Order::kRead);
+  slot.state = Slot::State::kAsked;
+  slot.request = {ticket::Kind::kRead, std::exchange(slot.text, {}), 0};
 }
 
 void Pipeline::answer_numbers(std::uint64_t place, metrics::Outcome outcome,

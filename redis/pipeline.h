@@ -28,6 +28,7 @@ class Pipeline {
     bool is_asked() const { return state == State::kAsked; }
 
     State state = State::kAsked;
+    Order order = Order::kChange;
     Protocol protocol = Protocol::kResp2;
     /// The format of the reply to `request`.
     Shape shape = Shape::kSimple;
@@ -44,9 +45,9 @@ class Pipeline {
     std::string text;
   };
 
-  /// Adds a call that arrived at `now`. Returns its position in the queue (`place` in the functions
-  /// below).
-  std::uint64_t push(std::unique_ptr<Call> call, Protocol protocol, metrics::Clock::time_point now);
+  /// Adds a command that arrived at `now`. Its `place` in the functions below is the previous
+  /// end().
+  void push(std::unique_ptr<Call> call, Protocol protocol, metrics::Clock::time_point now);
   void push(ticket::Request&& request, Shape shape, Protocol protocol,
             metrics::Clock::time_point now);
   /// Adds a reply that is complete already.
@@ -62,6 +63,8 @@ class Pipeline {
   Slot& start(std::uint64_t place);
   /// Like start(), but also moves the request out of the queue, to pass it to the service.
   ticket::Request take_request(std::uint64_t place);
+  /// Undoes take_request() for a request of ticket::Kind::kRead.
+  void put_read_back(std::uint64_t place);
   /// Answers the request with ticket numbers. Call either this or answer_written(), exactly once.
   void answer_numbers(std::uint64_t place, metrics::Outcome outcome, const ticket::Done& done);
   /// Answers the request with an encoded reply. If `place` holds several identical requests, each

@@ -27,6 +27,18 @@ bool are_reads(const Requests& requests) {
   return std::ranges::all_of(requests, [](auto& each) { return each.kind == ticket::Kind::kRead; });
 }
 
+/// Returns the answer that a group of requests of ticket::Kind::kRead would have got.
+ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer) {
+  if (const auto* refused = std::get_if<services::Refusal>(&answer)) return *refused;
+  const auto& result = std::get<ticket::QueryResult>(answer);
+  std::vector<ticket::Answer> answers;
+  answers.reserve(result.found.size());
+  for (const ticket::Found& each : result.found) {
+    answers.emplace_back(ticket::Done{each.last.value_or(0), each.last ? 1U : 0U});
+  }
+  return answers;
+}
+
 /// Parses the arguments of TICKET into `asked`, which must be new. The options may be in any order.
 Status read_ticket(Arguments arguments, ParsedCommand& asked) {
   if (arguments.size() == 1) return {};
@@ -76,13 +88,14 @@ Result<ParsedCommand> take_ticket(Arguments arguments) {
 }
 
 Result<ParsedCommand> read_sequences(Arguments keys, Shape shape) {
-  ticket::Lookup lookup;
+  Requests reads;
   for (const std::string_view key : keys) {
     auto sequence = sequence_of(key);
     if (!sequence) return sequence.error();
-    lookup.sequences.push_back(std::move(*sequence));
+    reads.push_back({ticket::Kind::kRead, std::move(*sequence), 0});
   }
-  return ParsedCommand{ticket::Query(std::move(lookup)), shape};
+  if (reads.size() == 1) return ParsedCommand{std::move(reads.front()), shape};
+  return ParsedCommand{std::move(reads), shape};
 }
 
 Result<ParsedCommand> read_last(Arguments arguments) {
@@ -118,23 +131,7 @@ Result<MemberChange> parse_member_change(Arguments arguments) {
 
 Requests requests_of(ParsedCommand asked) {
   if (auto* several = std::get_if<Requests>(&asked.what)) return std::move(*several);
-  if (auto* one = std::get_if<ticket::Request>(&asked.what)) return {std::move(*one)};
-  Requests reads;
-  for (auto& name : std::get<ticket::Lookup>(std::get<ticket::Query>(asked.what)).sequences) {
-    reads.push_back({ticket::Kind::kRead, std::move(name), 0});
-  }
-  return reads;
-}
-
-ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer) {
-  if (const auto* refused = std::get_if<services::Refusal>(&answer)) return *refused;
-  const auto& result = std::get<ticket::QueryResult>(answer);
-  std::vector<ticket::Answer> answers;
-  answers.reserve(result.found.size());
-  for (const ticket::Found& each : result.found) {
-    answers.emplace_back(ticket::Done{each.last.value_or(0), each.last ? 1U : 0U});
-  }
-  return answers;
+  return {std::get<ticket::Request>(std::move(asked.what))};
 }
 
 void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if_follower,
@@ -142,10 +139,9 @@ void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if
   if (!are_reads(requests)) return service.ask(std::move(requests), if_follower, std::move(done));
   ticket::Lookup lookup;
   for (ticket::Request& request : requests) lookup.sequences.push_back(std::move(request.sequence));
-  service.ask(ticket::Read{std::move(lookup)}, if_follower,
-              [done = std::move(done)](const ticket::QueryAnswer& answer) {
-                done(as_group(answer));
-              });
+  service.ask(
+      ticket::Read{std::move(lookup)}, if_follower,
+      [done = std::move(done)](const ticket::QueryAnswer& answer) { done(as_group(answer)); });
 }
 
 access::Permission permission_of(const ticket::Request& request) {
@@ -159,7 +155,11 @@ access::Permission permission_of(const ticket::Request& request) {
 
 bool only_reads(const ParsedCommand& asked) {
   if (const auto* several = std::get_if<Requests>(&asked.what)) return are_reads(*several);
-  return std::holds_alternative<ticket::Query>(asked.what);
+  return std::get<ticket::Request>(asked.what).kind == ticket::Kind::kRead;
+}
+
+services::Refusal refusal_of_read(const services::Unknown& unknown) {
+  return {services::Reason::kBusy, unknown.message + "; try again"};
 }
 
 std::size_t bytes_at_most(const ticket::Request& request) {
@@ -168,12 +168,8 @@ std::size_t bytes_at_most(const ticket::Request& request) {
 
 std::size_t bytes_at_most(const ParsedCommand& asked) {
   if (const auto* one = std::get_if<ticket::Request>(&asked.what)) return bytes_at_most(*one);
-  if (const auto* several = std::get_if<Requests>(&asked.what)) {
-    return several->size() * (kReplyBytes + ticket::kMaxNameBytes);
-  }
-  const auto& lookup = std::get<ticket::Lookup>(std::get<ticket::Query>(asked.what));
   std::size_t bytes = 0;
-  for (const std::string& sequence : lookup.sequences) bytes += kReplyBytes + sequence.size();
+  for (const ticket::Request& each : std::get<Requests>(asked.what)) bytes += bytes_at_most(each);
   return bytes;
 }
 

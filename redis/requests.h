@@ -12,7 +12,6 @@
 #include "redis/operations.h"
 #include "redis/parser.h"
 #include "services/ticket/api.h"
-#include "services/ticket/query.h"
 #include "services/ticket/request.h"
 
 namespace ticketd::redis {
@@ -56,7 +55,7 @@ enum class ClusterView : std::uint8_t { kSlots, kShards, kNodes };
 
 /// A command for the ticket service.
 struct ParsedCommand {
-  std::variant<ticket::Request, Requests, ticket::Query> what;
+  std::variant<ticket::Request, Requests> what;
   Shape shape = Shape::kSimple;
 };
 
@@ -76,8 +75,6 @@ Result<ParsedCommand> read_sequences(Arguments keys, Shape shape);
 
 /// Returns one request for each key of the command, which must read or change sequences.
 Requests requests_of(ParsedCommand asked);
-/// Returns the answer that a group of requests of ticket::Kind::kRead would have got.
-ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer);
 /// Carries out the requests atomically. Writes no log entry if all of them only read.
 void ask_together(ticket::Api& service, Requests requests, ticket::IfFollower if_follower,
                   std::function<void(ticket::GroupAnswer)> done);
@@ -85,6 +82,8 @@ access::Permission permission_of(const ticket::Request& request);
 
 /// Returns true if the request changes nothing, so that it can run in parallel with other reads.
 bool only_reads(const ParsedCommand& asked);
+/// Returns the answer to a read that has shared a log entry whose outcome is unknown.
+services::Refusal refusal_of_read(const services::Unknown& unknown);
 
 /// Maximum size of a reply with two 64-bit numbers in an array of bulk strings.
 inline constexpr std::size_t kReplyBytes = 64;

@@ -1,5 +1,7 @@
-// Lock commands and scripts. Each runs as one transaction of the lock service. Any node can run
-// these transactions, so clients are never redirected.
+// Lock commands and scripts, which run as transactions of the lock service. Any node can run these
+// transactions, so clients are never redirected.
+#include <algorithm>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,7 +40,7 @@ class LockCall : public Call {
   LockCall(LockUser user, const metrics::Operation* counted_as, std::size_t bytes)
       : Call(Order::kAlone, counted_as, bytes), user_(std::move(user)) {}
 
-  void start(Connection& connection) final {
+  void start(Connection& connection) override {
     const Options& options = connection.server().options();
     wall_clock_ms_ =
         options.is_clock_settled() ? static_cast<std::int64_t>(options.wall_clock_ms()) : 0;
@@ -50,32 +52,46 @@ class LockCall : public Call {
   /// several times. Only the last attempt takes effect.
   virtual Result<std::string> attempt(Connection& connection, lock::Draft& draft) = 0;
 
+  /// Makes an attempt, and keeps its reply. Returns false if nothing must change.
+  virtual bool run(Connection& connection, lock::Draft& draft) {
+    reply_ = attempt(connection, draft);
+    if (user_.watches != nullptr) used_ = draft.commit(!reply_);
+    return reply_.ok();
+  }
+
   void transact(Connection& connection) {
-    const auto run = [this, &connection](lock::Draft& draft) {
-      if (!connection.serving()) return false;
-      reply_ = attempt(connection, draft);
-      if (user_.watches != nullptr) used_ = draft.commit(!reply_);
-      return reply_.ok();
-    };
     connection.server().transact(
-        run, [this, &connection](const lock::Answer& answer) { on_answer(connection, answer); });
+        [this, &connection](lock::Draft& draft) {
+          return connection.serving() && run(connection, draft);
+        },
+        [this, &connection](const lock::Answer& answer) { on_answer(connection, answer); });
   }
 
   virtual void on_answer(Connection& connection, const lock::Answer& answer) {
-    metrics::Outcome counted = reply_ ? metrics::Outcome::kDone : metrics::Outcome::kRefused;
-    if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
+    reply_for(*this, connection, answer);
+  }
+
+  /// Writes the next reply of this call, which is that of `call`: itself, or one of its successors.
+  void reply_for(LockCall& call, Connection& connection, const lock::Answer& answer) {
+    Result<std::string>& reply = call.reply_;
+    metrics::Outcome counted = reply ? metrics::Outcome::kDone : metrics::Outcome::kRefused;
+    const auto* unknown = std::get_if<services::Unknown>(&answer);
+    if (unknown != nullptr && call.operation == &lock::kReadOperation) {
+      counted = metrics::Outcome::kNotDone;
+      reply = Error{error_text(refusal_of_read(*unknown))};
+    } else if (unknown != nullptr) {
       counted = metrics::Outcome::kUnknown;
-      reply_ = Error{error_text(Verdict::kOutcomeUnknown,
-                                text_of(*unknown, "Use GET to see who holds the lock."))};
+      reply = Error{error_text(Verdict::kOutcomeUnknown,
+                               text_of(*unknown, "Use GET to see who holds the lock."))};
     } else if (const auto* refused = std::get_if<services::Refusal>(&answer)) {
       counted = metrics::Outcome::kNotDone;
-      reply_ = Error{error_text(*refused)};
+      reply = Error{error_text(*refused)};
     } else if (user_.watches != nullptr) {
       user_.watches->saw(used_);
     }
-    if (is_watch_) reply_ ? user_.watches->add(used_) : user_.watches->give_up();
-    if (reply_) return connection.answer_encoded(*this, counted, *std::move(reply_));
-    answer_error(connection, counted, reply_.error().message);
+    if (is_watch_) reply ? user_.watches->add(used_) : user_.watches->give_up();
+    if (reply) return connection.answer_encoded(*this, counted, *std::move(reply));
+    answer_error(connection, counted, reply.error().message);
   }
 
   void answer_error(Connection& connection, metrics::Outcome counted, std::string_view text) {
@@ -88,31 +104,76 @@ class LockCall : public Call {
 
   LockUser user_;
   bool is_watch_ = false;
-
- private:
   /// This node's clock when the call began to run. All attempts use it, to get equal results.
   std::int64_t wall_clock_ms_ = 0;
+
+ private:
   /// The result of the last attempt.
   Result<std::string> reply_ = std::string();
   /// The locks of the last attempt. Only set if there are watches.
   lock::Commit used_;
 };
 
+/// The commands that follow in a pipeline join the transaction, so that they share a log entry. If
+/// that transaction is refused, the command runs again alone, so that the others cannot block it.
 class LockCommandCall final : public LockCall {
  public:
   LockCommandCall(LockUser user, const Command& command, Arguments arguments)
       : LockCall(std::move(user), operation_of(command),
                  kErrorBytes + (arguments.size() - 1) * kLockReplyBytes + bytes_to_keep(arguments)),
         command_(command),
-        words_(arguments.begin(), arguments.end()) {
+        words_(arguments.begin(), arguments.end()),
+        arguments_(views_of(words_)),
+        keys_(keys_of(command, arguments_)) {
     is_watch_ = command.id == CommandId::kWatch;
   }
 
+  void start(Connection& connection) override {
+    for (std::size_t keys = keys_.size(); user_.watches == nullptr;) {
+      auto* next = dynamic_cast<LockCommandCall*>(connection.waiting_after(*this, joined_.size()));
+      if (next == nullptr || next->user_.watches != nullptr) break;
+      keys += next->keys_.size();
+      if (keys > lock::kStepsMax) break;
+      joined_.push_back(next);
+    }
+    LockCall::start(connection);
+  }
+
  private:
+  /// A command that fails has changed nothing in the draft, so the others can still be committed.
+  bool run(Connection& connection, lock::Draft& draft) override {
+    LockCall::run(connection, draft);
+    std::size_t count = 0;
+    for (; !draft.follows_conflict() && count < joined_.size(); ++count) {
+      LockCommandCall& next = *joined_[count];
+      // A Commit has one step for each lock, so a release and a take would bypass the lock's queue.
+      if (std::ranges::any_of(next.keys_, std::bind_front(&lock::Draft::has_changed, &draft)))
+        break;
+      next.wall_clock_ms_ = wall_clock_ms_;
+      next.LockCall::run(connection, draft);
+    }
+    joined_.resize(count);
+    return true;
+  }
+
+  void on_answer(Connection& connection, const lock::Answer& answer) override {
+    const auto* refusal = std::get_if<services::Refusal>(&answer);
+    const bool may_work_alone = refusal != nullptr && refusal->why != services::Reason::kNoLeader;
+    if (may_work_alone && !joined_.empty() && connection.serving()) {
+      joined_.clear();
+      return transact(connection);
+    }
+    const auto successors = connection.take_successors(*this, joined_.size());
+    reply_for(*this, connection, answer);
+    for (const auto& each : successors) {
+      reply_for(static_cast<LockCall&>(*each), connection, answer);
+    }
+  }
+
   Result<std::string> attempt(Connection& connection, lock::Draft& draft) override {
     // The locks that are watched already count toward the draft's limit, as they will for EXEC.
     if (is_watch_) user_.watches->are_unchanged(draft);
-    const auto value = run_command(command_, views_of(words_), draft);
+    const auto value = run_command(command_, arguments_, draft);
     if (!value) return value.error();
     std::string bytes;
     ReplyWriter(bytes, connection.protocol_of(*this)).value(*value);
@@ -121,6 +182,10 @@ class LockCommandCall final : public LockCall {
 
   const Command& command_;
   const std::vector<std::string> words_;
+  const std::vector<std::string_view> arguments_;
+  const KeyList keys_;
+  /// The successors that are part of the last attempt. They wait in the pipeline, which owns them.
+  std::vector<LockCommandCall*> joined_;
 };
 
 class LockExecCall final : public LockCall {

@@ -146,9 +146,14 @@ std::size_t call_bytes(const series::Request& request) {
   return kSeriesCallBytes + (batch == nullptr ? 0 : batch->takes.size() * kBatchTakeBytes);
 }
 
+/// Long reads run alone, because the leader accepts only a few of them at a time.
+Order order_of(const series::Request& request) {
+  return describe(request).effect == services::Effect::kRead ? Order::kRead : Order::kAlone;
+}
+
 struct SeriesCall : Call {
   SeriesCall(series::Request&& its_request, ReplyOutcome* its_write)
-      : Call(Order::kAlone, series::operation_of(its_request), call_bytes(its_request)),
+      : Call(order_of(its_request), series::operation_of(its_request), call_bytes(its_request)),
         request(std::move(its_request)),
         effect(describe(request).effect),
         write(its_write) {}

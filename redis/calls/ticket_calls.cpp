@@ -31,25 +31,15 @@ class SequencesCall final : public Call {
       return connection.answer(*this, metrics::Outcome::kRefused,
                                [](ReplyWriter& reply) { reply.error(kExecAborted); });
     }
-    ticket::Api& tickets = connection.server().tickets();
-    if (auto* requests = std::get_if<Requests>(&asked_.what)) {
-      first_key_ = requests->front().sequence;
-      return ask_together(
-          tickets, std::move(*requests), connection.if_follower(),
-          [this, &connection](const ticket::GroupAnswer& group) { on_answer(connection, group); });
-    }
-    auto& lookup = std::get<ticket::Lookup>(std::get<ticket::Query>(asked_.what));
-    first_key_ = lookup.sequences.front();
-    reads_one_key_ = lookup.sequences.size() == 1;
-    tickets.ask(ticket::Read{std::move(lookup)}, connection.if_follower(),
-                [this, &connection](const ticket::QueryAnswer& found) {
-                  on_answer(connection, as_group(found));
-                });
+    auto& requests = std::get<Requests>(asked_.what);
+    first_key_ = requests.front().sequence;
+    ask_together(
+        connection.server().tickets(), std::move(requests), connection.if_follower(),
+        [this, &connection](const ticket::GroupAnswer& group) { on_answer(connection, group); });
   }
 
   std::optional<std::string_view> logged_sequence() const override {
-    if (is_discarded()) return std::nullopt;
-    return reads_one_key_ ? first_key_ : std::string_view();
+    return is_discarded() ? std::nullopt : std::optional(std::string_view());
   }
 
  private:
@@ -72,7 +62,6 @@ class SequencesCall final : public Call {
   ParsedCommand asked_;
   const std::shared_ptr<Transaction> transaction_;
   std::string first_key_;
-  bool reads_one_key_ = false;
 };
 
 /// Redis Cluster clients expect a redirect when they queue a command, not at EXEC. So a follower

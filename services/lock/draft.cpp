@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 
@@ -9,6 +10,11 @@ namespace ticketd::lock {
 
 bool Draft::has_room_for(std::string_view name) const {
   return used_.size() < kStepsMax || used_.contains(name);
+}
+
+bool Draft::has_changed(std::string_view name) const {
+  const auto found = used_.find(name);
+  return found != used_.end() && found->second.step.action != Step::Action::kKeep;
 }
 
 Draft::Used& Draft::use(std::string_view name) {
@@ -48,22 +54,28 @@ std::optional<std::uint64_t> Draft::remaining_ms(std::string_view name) {
 }
 
 void Draft::put(std::string_view name, std::string owner, std::uint64_t ttl_ms) {
-  Step& step = use(name).step;
-  step.action = Step::Action::kPut;
-  step.owner = std::move(owner);
-  step.ttl_ms = ttl_ms;
+  Used& used = use(name);
+  used.changed_at = ++changes_;
+  used.step.action = Step::Action::kPut;
+  used.step.owner = std::move(owner);
+  used.step.ttl_ms = ttl_ms;
 }
 
 void Draft::remove(std::string_view name) {
   Used& used = use(name);
+  used.changed_at = ++changes_;
   used.step.action = used.view.is_held() ? Step::Action::kRemove : Step::Action::kKeep;
   used.step.ttl_ms = 0;
 }
 
 Commit Draft::commit(bool has_failed) const {
+  std::vector<const Used*> ordered;
+  ordered.reserve(used_.size());
+  for (const auto& [name, used] : used_) ordered.push_back(&used);
+  std::ranges::stable_sort(ordered, {}, &Used::changed_at);
   Commit commit;
-  for (const auto& [name, used] : used_) {
-    commit.steps.push_back(used.step);
+  for (const Used* used : ordered) {
+    commit.steps.push_back(used->step);
     if (has_failed || has_guessed_) commit.steps.back().action = Step::Action::kKeep;
   }
   return commit;

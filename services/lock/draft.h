@@ -29,6 +29,10 @@ class Draft {
 
   /// Returns false if the transaction would use more than kStepsMax locks.
   bool has_room_for(std::string_view name) const;
+  /// Returns true if this attempt has set or released the lock. Accepts any name.
+  bool has_changed(std::string_view name) const;
+  /// Returns true if the previous attempt was refused, because a lock had changed.
+  bool follows_conflict() const { return refused_.verdict == Verdict::kRefused; }
   /// Returns the lock's owner, or null if the lock is free. Valid until the lock is changed.
   const std::string* owner(std::string_view name);
   /// Returns the holder's fencing number, or 0 if the lock is free. Also returns 0 for a holder
@@ -47,7 +51,8 @@ class Draft {
   /// case, repeat the attempt with the time that the leader reports.
   bool has_guessed() const { return has_guessed_; }
   /// Returns the Commit for this attempt. If `has_failed` or has_guessed() is true, the Commit
-  /// makes no changes, and only checks that the attempt has read current data.
+  /// makes no changes, and only checks that the attempt has read current data. The steps have the
+  /// order of the changes, so that new holders get their numbers in that order.
   Commit commit(bool has_failed = false) const;
   /// Returns true if the Commit, whose outcome is `done`, has replaced a number that this attempt
   /// has read. That happens if it extends a lock from before a recovery.
@@ -63,6 +68,8 @@ class Draft {
     std::optional<std::uint64_t> read_us;
     Step step;
     bool has_read_number = false;
+    /// The value of `changes_` after the last change of this lock.
+    std::uint64_t changed_at = 0;
 
     bool is_extended() const {
       return step.action == Step::Action::kPut && step.owner == view.owner;
@@ -75,6 +82,7 @@ class Draft {
   Outcome refused_;
   const std::optional<std::uint64_t> now_us_;
   std::map<std::string, Used, std::less<>> used_;
+  std::uint64_t changes_ = 0;
   bool has_guessed_ = false;
 };
 

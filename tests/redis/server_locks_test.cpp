@@ -2,12 +2,14 @@
 #include <doctest/doctest.h>
 
 #include <deque>
+#include <random>
 
 #include "base/digest.h"
 #include "net/access/file.h"
 #include "net/access/token.h"
 #include "services/lock/draft.h"
 #include "tests/redis/server_fixture.h"
+#include "tests/seed.h"
 #include "tests/services/lock/applied.h"
 
 namespace ticketd::redis {
@@ -36,8 +38,7 @@ struct LockServer : ServerFixture {
 
   /// Runs the oldest transaction, and returns its changes without applying them.
   std::optional<lock::Commit> attempt() {
-    const lock::Outcome none;
-    lock::Draft draft(locks.table, none, locks.now_us);
+    lock::Draft draft(locks.table, previous, locks.now_us);
     return pending.front().attempt(draft) ? std::optional(draft.commit()) : std::nullopt;
   }
   void finish() {
@@ -68,6 +69,8 @@ struct LockServer : ServerFixture {
 
   const std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
   lock::Applied locks;
+  /// The outcome that the next attempts get as that of their predecessor.
+  lock::Outcome previous;
   bool hold = false;
   std::size_t transactions = 0;
   std::deque<Pending> pending;
@@ -229,6 +232,90 @@ TEST_CASE_FIXTURE(LockServer,
   }
   CHECK(service.waiting.size() == 1);
   CHECK(client->wait_for("+OK\r\n" + kHeldByAnn));
+}
+
+TEST_CASE_FIXTURE(LockServer, "pipelined commands share transactions of up to 100 locks") {
+  std::string takes;
+  for (int i = 0; i < 250; ++i) takes += "SETNX " + std::to_string(i) + " ann\r\n";
+  CHECK(exchange(takes) == repeated(":1\r\n", 250));
+  CHECK(transactions == 3);
+  CHECK(exchange(repeated("SETNX 0 bob\r\nSET 0 bob\r\nGET 0\r\n", 30)).ends_with(kHeldByAnn));
+  CHECK(transactions == 4);
+}
+
+TEST_CASE("a pipeline of lock commands has the same results as the commands one by one") {
+  const std::vector<std::string> templates = {"SET $k $t NX",
+                                              "SET $k $t PX 9000",
+                                              "SET $k $t XX",
+                                              "GETSET $k $t",
+                                              "MSET $k $t $k $t",
+                                              "DEL $k",
+                                              "DEL $k $k",
+                                              "GET $k",
+                                              "MGET $k $k",
+                                              "MSETNX $k $t $k $t",
+                                              "PTTL $k",
+                                              "PEXPIRE $k 500",
+                                              "PERSIST $k",
+                                              "MSET $k $t $k ''",
+                                              "PING",
+                                              "WATCH $k",
+                                              "UNWATCH",
+                                              "LOCK.NUMBER $k $t",
+                                              "HELLO 2",
+                                              "RESET"};
+  std::mt19937_64 random(test_seed());
+  const auto pick = [&](std::string_view letters) { return letters[random() % letters.size()]; };
+  for (int round = 0; round < 30; ++round) {
+    LockServer together, single;
+    for (LockServer* each : {&together, &single}) {
+      each->locks.apply(lock::Take{"a", "u", 1'000});
+      for (const char* owner : {"v", "w", "z"}) each->locks.apply(lock::Take{"a", owner, 99, 99});
+    }
+    std::string joined, separated;
+    for (int i = 0; i < 60; ++i) {
+      std::string command = templates[random() % templates.size()];
+      for (std::size_t at = 0; (at = command.find('$')) != std::string::npos;) {
+        command.replace(at, 2, 1, pick(command[at + 1] == 'k' ? "abcde" : "uv"));
+      }
+      // No command joins another one across a command that the node answers itself.
+      joined += command + "\r\n";
+      separated += command + "\r\nECHO |\r\n";
+    }
+    CAPTURE(joined);
+    std::string expected = single.exchange(separated);
+    for (std::size_t at = 0; (at = expected.find(bulk("|"))) != std::string::npos;) {
+      expected.erase(at, bulk("|").size());
+    }
+    CHECK(together.exchange(joined) == expected);
+    CHECK(together.transactions < single.transactions);
+    for (const char* name : {"a", "b", "c", "d", "e"}) {
+      CHECK(together.locks.table.view(name) == single.locks.table.view(name));
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(LockServer, "a lock command runs alone after a shared transaction was refused") {
+  auto client = begin("SET a ann\r\nSET b ann\r\nSET c ann\r\n");
+  REQUIRE(attempt().value().steps.size() == 3);
+  SUBCASE("because a lock has changed") { previous.verdict = lock::Verdict::kRefused; }
+  SUBCASE("by the leader") { end_with(services::Refusal{services::Reason::kNoSpace, "x"}); }
+  finish();
+  CHECK(locks.table.held() == 1);
+  previous = {};
+  finish();
+  CHECK(client->wait_for(repeated("+OK\r\n", 3)));
+  CHECK(locks.table.held() == 3);
+}
+
+TEST_CASE_FIXTURE(LockServer, "an unknown outcome concerns only the changes in the transaction") {
+  auto client = begin("SET a ann\r\nGET b\r\nSET b ann\r\nGET a\r\n");
+  CHECK(attempt());
+  end_with(services::Unknown{"x"});
+  finish();
+  REQUIRE(client->wait_for("[outcome-unknown]\r\n" + kFree));
+  CHECK(client->starts_with("-UNKNOWN"));
+  CHECK(client->wait_for("[outcome-unknown]\r\n-TRYAGAIN x; try again [busy]\r\n-UNKNOWN"));
 }
 
 TEST_CASE_FIXTURE(LockServer, "pipelined scripts run in separate turns of the event loop") {

@@ -56,9 +56,8 @@ TEST_CASE_FIXTURE(
     ServerFixture,
     "if a sequence runs out during a run of identical requests, only the remaining ones fail") {
   service.answer = ticket::Done{.first = 7, .count = 1, .times = 2};
-  CHECK(
-      exchange(repeated("TICKET a\r\n", 3)) ==
-      ":7\r\n:8\r\n-ERR the sequence would exceed 18446744073709551615; no numbers were taken "
+  CHECK(exchange(repeated("TICKET a\r\n", 3)) ==
+        ":7\r\n:8\r\n-ERR the sequence would exceed 18446744073709551615; no numbers were taken "
         "[sequence-used-up]\r\n");
   service.answer = services::Unknown{"words"};
   const std::string unknown = exchange("TICKET a\r\n");
@@ -121,6 +120,64 @@ TEST_CASE_FIXTURE(ServerFixture,
     expected += ":" + std::to_string(i) + "\r\n:" + std::to_string(i) + "\r\n";
   }
   CHECK(exchange(repeated("TICKET a\r\nTICKET.GET a\r\n", 5'000)) == expected);
+}
+
+/// A pipeline whose second take waits behind a read, and therefore finds a backlog when it starts.
+struct Backlog : ServerFixture {
+  /// Sends the pipeline, and answers the take and the read that come before `backlog`.
+  void send(const std::string& backlog) {
+    service.hold = true;
+    start();
+    client = connect();
+    client->send("TICKET a\r\nTICKET.GET a\r\n" + backlog);
+    REQUIRE(until([&] { return service.waiting.size() == 1; }));
+    std::exchange(service.waiting, {}).at(0)(ticket::Done{0, 1});
+    std::exchange(service.queries_waiting, {}).at(0)(ticket::QueryResult{.found = {{"a", 0}}});
+  }
+  void answer_group(ticket::GroupAnswer answer) {
+    REQUIRE(service.group_waiting.size() == 1);
+    std::exchange(service.group_waiting, {}).at(0)(std::move(answer));
+  }
+
+  std::unique_ptr<Client> client;
+};
+
+TEST_CASE_FIXTURE(Backlog,
+                  "reads between changes share their log entry, and hold back later ones") {
+  send("TICKET a\r\nTICKET.GET a\r\nTICKET a\r\nTICKET.MGET b\r\n");
+  CHECK(service.changed_together == std::vector<ticket::Request>{{.sequence = "a"},
+                                                                 {ticket::Kind::kRead, "a", 0},
+                                                                 {.sequence = "a"},
+                                                                 {ticket::Kind::kRead, "b", 0}});
+  client->send("TICKET a\r\n");
+  REQUIRE(until([&] { return server->total_commands() == 7; }));
+  CHECK(service.waiting.empty());
+  answer_group(std::vector<ticket::Answer>{ticket::Done{1, 1}, ticket::Done{1, 1},
+                                           ticket::Done{2, 1}, ticket::Done{}});
+  CHECK(service.waiting.size() == 1);
+  CHECK(client->wait_for(":0\r\n:0\r\n:1\r\n:1\r\n:2\r\n*1\r\n:-1\r\n"));
+}
+
+TEST_CASE_FIXTURE(Backlog, "a read is served although the changes around it are refused") {
+  send("TICKET a\r\nTICKET.GET a\r\nTICKET a\r\nTICKET.GET b\r\nTICKET.MGET a b\r\nTICKET a\r\n");
+  service.hold = false;
+  service.sequences = {{"a", 0}, {"b", 7}};
+  answer_group(services::Refusal{services::Reason::kNoSpace, "x"});
+  const std::string refused = "-NOSPACE x [no-space]\r\n";
+  CHECK(client->wait_for(refused + ":0\r\n" + refused + ":7\r\n*2\r\n:0\r\n:7\r\n:1\r\n"));
+}
+
+TEST_CASE_FIXTURE(Backlog, "a read fails if it could see a later change whose outcome is unknown") {
+  send("TICKET a\r\nTICKET.GET a\r\nTICKET a\r\n");
+  answer_group(services::Unknown{"x"});
+  CHECK(service.queries_waiting.empty());
+  CHECK(client->wait_for("[outcome-unknown]\r\n-TRYAGAIN x; try again [busy]\r\n-UNKNOWN"));
+}
+
+TEST_CASE_FIXTURE(Backlog, "a read does not keep a take with a token from being repeated") {
+  send("TICKET a IDEMPOTENT x\r\nTICKET.GET a\r\n");
+  CHECK(service.group_waiting.empty());
+  CHECK(service.waiting.size() == 1);
 }
 
 TEST_CASE_FIXTURE(ServerFixture,

@@ -18,14 +18,15 @@ struct ServiceFixture : ServerFixture {
   ServiceFixture() {
     series_api.ask_together = [this](const std::vector<series::Request>& all,
                                      SeriesApi::GroupDone its_done) {
-      CHECK(running.empty());
+      CHECK((running.empty() && lookups.empty()));
       for (const series::Request& each : all) running += std::get<series::Take>(each).reference;
       done = std::move(its_done);
     };
     series_api.ask = [this](const series::Request& find, const series::Done& its_done) {
       CHECK(running.empty());
-      running = std::get<series::Find>(find).references.at(0);
-      done = [its_done](const std::vector<series::Answer>& one) { its_done(one.at(0)); };
+      const std::string reference = std::get<series::Find>(find).references.at(0);
+      lookups.emplace_back(
+          [=] { its_done(series::Outcome{.documents = {{.number = 1, .text = reference}}}); });
     };
   }
 
@@ -54,6 +55,8 @@ struct ServiceFixture : ServerFixture {
   /// Each reference is one letter.
   std::string running;
   SeriesApi::GroupDone done;
+  /// Each function answers a running lookup.
+  std::vector<std::function<void()>> lookups;
 };
 
 TEST_CASE_FIXTURE(ServiceFixture, "pipelined takes of a series run together, one group at a time") {
@@ -64,7 +67,13 @@ TEST_CASE_FIXTURE(ServiceFixture, "pipelined takes of a series run together, one
                "TICKET\r\n" + takes("i"));
   client->half_close();
   CHECK(answer_next() == full);
-  for (const std::string group : {"d", "e", "f"}) CHECK(answer_next() == group);
+  CHECK(answer_next() == "d");
+  REQUIRE(lookups.size() == 2);
+  while (!lookups.empty()) {
+    const auto answer = std::move(lookups.back());
+    lookups.pop_back();
+    answer();
+  }
   service.hold = true;
   CHECK(service.waiting.empty());
   CHECK(answer_next() == "gh");

@@ -106,11 +106,12 @@ class FakeService : public Api {
   Answer apply(const Request& request) {
     const bool unnamed = request.sequence.empty();
     const bool known = unnamed || sequences.contains(request.sequence);
-    if (request.kind == Kind::kRemove && !known) {
+    if ((request.kind == Kind::kRemove || request.kind == Kind::kRead) && !known) {
       return Done{};
     }
     std::uint64_t& number = unnamed ? last : sequences[request.sequence];
     const std::uint64_t before = number;
+    if (request.kind == Kind::kRead) return Done{.first = before, .count = 1};
     if (request.kind == Kind::kRemove) {
       sequences.erase(request.sequence);
       return Done{.first = before, .count = 1};
