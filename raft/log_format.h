@@ -24,6 +24,8 @@ inline constexpr LogFormat kOldestWrittenLogFormat = 10;
 inline constexpr LogFormat kUsersOfKeysSince = 11;
 /// A recovery raises the tree's zxids to the clock.
 inline constexpr LogFormat kZxidsFromClockSince = 11;
+/// A large session of the tree ends in small steps.
+inline constexpr LogFormat kSmallStepsSince = 11;
 inline constexpr LogFormat kNewestLogFormat = 11;
 
 }  // namespace ticketd::raft

@@ -11,8 +11,8 @@ namespace ticketd::tree {
 
 namespace {
 
-/// See Batch::large_sessions for version 1.
-constexpr std::uint8_t kVersion = 2;
+/// Batch describes how the versions differ.
+constexpr std::uint8_t kVersion = 3;
 /// Maximum length of a session password that a client may send.
 constexpr std::size_t kPasswordBytesMax = 64;
 
@@ -133,10 +133,10 @@ Result<Operation> decode_operation(std::string_view bytes) {
 }
 
 std::string encode_batch(std::uint64_t time_us, std::uint64_t time_ms,
-                         const std::vector<std::string>& operations) {
+                         const std::vector<std::string>& operations, bool small_steps) {
   ByteWriter out;
   out.u8(kMachineNumber);
-  out.u8(kVersion);
+  out.u8(small_steps ? 3 : 2);
   out.varint(time_us);
   out.varint(time_ms);
   for (const std::string& operation : operations) out.string(operation);
@@ -157,6 +157,7 @@ Result<Batch> decode_batch(std::string_view entry) {
   }
   Batch batch;
   batch.large_sessions = version > 1;
+  batch.small_steps = version > 2;
   batch.time_us = in.varint();
   batch.time_ms = in.varint();
   std::size_t operations = 0;

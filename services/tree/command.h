@@ -167,6 +167,8 @@ struct Batch {
   /// False in version 1, which allows a session fewer ephemeral nodes, and deletes all of them in
   /// one entry.
   bool large_sessions = true;
+  /// True from version 3 on, which requires raft::kSmallStepsSince. See ephemerals_to_end().
+  bool small_steps = false;
 
   bool operator==(const Batch&) const = default;
 };
@@ -180,7 +182,7 @@ Result<Operation> decode_operation(std::string_view bytes);
 /// Encodes a batch from operations that are already encoded, because members send them to the
 /// leader in that form.
 std::string encode_batch(std::uint64_t time_us, std::uint64_t time_ms,
-                         const std::vector<std::string>& operations);
+                         const std::vector<std::string>& operations, bool small_steps = false);
 /// Returns the entry that creates the tree. It has no effect if the tree exists.
 ///
 /// Execution::found() derives the first zxid from the entry's wall-clock time. This entry gives

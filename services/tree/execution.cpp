@@ -26,6 +26,12 @@ bool differs(std::int32_t asked, std::int32_t version) {
 
 }  // namespace
 
+std::uint32_t ephemerals_to_end(const Batch& batch, std::uint32_t ephemerals, bool is_ending) {
+  if (!batch.large_sessions) return ephemerals;
+  const bool is_step = batch.small_steps && (is_ending || ephemerals > kEphemeralsPerEntry);
+  return std::min(ephemerals, is_step ? kEphemeralsPerStep : kEphemeralsPerEntry);
+}
+
 Stat stat_of(const Node& node) {
   const auto low = [](std::uint64_t number) {
     return static_cast<std::int32_t>(static_cast<std::uint32_t>(number));
@@ -177,14 +183,14 @@ Outcome Execution::apply(const Close& operation) {
     return outcome;
   }
   if (found->ephemerals > 0) ++totals_.zxid;
-  const bool in_steps = batch_.large_sessions && found->ephemerals > kEphemeralsPerEntry;
-  const std::uint32_t left = in_steps ? found->ephemerals - kEphemeralsPerEntry : 0;
+  const std::uint32_t left =
+      found->ephemerals - ephemerals_to_end(batch_, found->ephemerals, !pass(operation.session));
   for (std::uint32_t slot = found->ephemerals; slot-- > left;) {
     const std::string path = draft_.find(ephemeral_key(operation.session, slot)).value();
     remove_node(path, node(path).value(), outcome);
   }
   draft_.put(pass_key(operation.session), std::nullopt);
-  if (in_steps) {
+  if (left > 0) {
     // The session has too many ephemeral nodes to delete in one entry. Keep its record, but lock
     // out its clients. The leader will write another Close to delete the remaining nodes.
     Session rest = session(operation.session).value();

@@ -26,10 +26,16 @@ struct SessionLimits {
 };
 inline constexpr SessionLimits kSmallSession{10'000, 16 << 20};
 inline constexpr SessionLimits kLargeSession{1'000'000, 256 << 20};
-/// Maximum number of ephemeral nodes that one entry deletes when a large session ends, because
-/// every member is blocked while it applies the entry.
+/// A session with up to this many ephemeral nodes ends atomically, as in ZooKeeper. A larger one
+/// ends in steps, because every member is blocked while it applies an entry.
 inline constexpr std::uint32_t kEphemeralsPerEntry = 10'000;
+/// The steps follow each other without a pause, so they must be far shorter than a heartbeat.
+inline constexpr std::uint32_t kEphemeralsPerStep = 500;
 inline constexpr std::uint64_t kMaxSessions = 100'000;
+
+/// Returns how many of a session's ephemeral nodes a Close in this batch deletes. `is_ending` is
+/// true if an earlier Close has deleted some.
+std::uint32_t ephemerals_to_end(const Batch& batch, std::uint32_t ephemerals, bool is_ending);
 
 class Execution {
  public:

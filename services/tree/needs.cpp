@@ -26,10 +26,11 @@ void Needs::visit(const Write& operation) {
 }
 
 void Needs::visit(const Close& operation) {
-  has(pass_key(operation.session));
+  const std::string pass = pass_key(operation.session);
+  const bool is_pass_cached = has(pass);
   const std::optional<Session> closed = session(operation.session);
-  if (!closed) return;
-  const std::uint32_t ended = std::min(closed->ephemerals, kEphemeralsPerEntry);
+  if (!closed || !is_pass_cached) return;
+  const std::uint32_t ended = ephemerals_to_end(batch_, closed->ephemerals, !state_.find(pass));
   for (std::uint32_t slot = closed->ephemerals - ended; slot < closed->ephemerals; ++slot) {
     const std::string key = ephemeral_key(operation.session, slot);
     if (!has(key)) continue;

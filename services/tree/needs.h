@@ -19,7 +19,7 @@ namespace ticketd::tree {
 /// because they may refer to further records.
 class Needs {
  public:
-  explicit Needs(const services::StateStore& state) : state_(state) {
+  Needs(const services::StateStore& state, const Batch& batch) : state_(state), batch_(batch) {
     has(std::string(kTotalsKey));
   }
 
@@ -50,6 +50,7 @@ class Needs {
   std::optional<Session> session(std::uint64_t id);
 
   const services::StateStore& state_;
+  const Batch& batch_;
   std::vector<std::string> missing_;
   struct Parent {
     /// The node as it was before this entry.

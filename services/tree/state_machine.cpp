@@ -23,7 +23,7 @@ bool BatchCommand::is_housekeeping() const {
 
 void BatchCommand::missing(const services::StateStore& state,
                            std::vector<std::string>& keys) const {
-  Needs needs(state);
+  Needs needs(state, batch_);
   for (const Operation& operation : batch_.operations) needs.add(operation);
   std::vector<std::string> missing = needs.take();
   std::move(missing.begin(), missing.end(), std::back_inserter(keys));

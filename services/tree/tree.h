@@ -174,11 +174,13 @@ class Tree final : public services::Service {
 
   // Work of the leader (tree_leader.cpp)
   enum class Origin { kOwn, kMember };
+  void note_remote_clients();
   bool take(std::vector<std::string> operations, Origin origin);
   void begin_to_lead();
   void cache_records(const std::string& entry);
   void watch_sessions(const Operation& operation, const Outcome& outcome);
   void load_sessions(std::string after);
+  void continue_closing(const std::vector<Close>& candidates);
   void end_silent_sessions(raft::Time now);
   void end_sessions(const std::vector<Expiry::Silent>& silent);
   void sweep(std::string after);
@@ -244,6 +246,8 @@ class Tree final : public services::Service {
   /// See cache_records().
   std::uint32_t unchecked_turns_ = 0, check_interval_ = 1;
   raft::Time next_sweep_;
+  /// Until this time, the leader assumes that other members have clients.
+  raft::Time remote_clients_until_;
 
   Lifetime lifetime_;
 };

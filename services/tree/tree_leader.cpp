@@ -46,11 +46,13 @@ bool Tree::serve(std::string_view request, raft::Micros /*timeout*/,
   const std::string_view rest = request.substr(1);
   switch (request.front()) {
     case Outbox::kCall: {
+      note_remote_clients();
       auto operations = unpack(rest);
       reply(operations && take(*std::move(operations), Origin::kMember) ? kYes : std::string());
       return true;
     }
     case kReport:
+      if (!rest.empty()) note_remote_clients();
       on_activity_report(rest);
       reply_with_index(std::move(reply));
       return true;
@@ -61,6 +63,9 @@ bool Tree::serve(std::string_view request, raft::Micros /*timeout*/,
       return false;
   }
 }
+
+/// A member with clients reports in every tick. Allow for a few reports to be late.
+void Tree::note_remote_clients() { remote_clients_until_ = host_->now() + 5 * kTick; }
 
 bool Tree::take(std::vector<std::string> operations, Origin origin) {
   if (!host_->leads() || host_->life() >= services::Life::kStopping) return false;
@@ -104,7 +109,8 @@ void Tree::propose() {
       operations.push_back(std::move(queue_.front()));
       queue_.pop_front();
     }
-    std::string entry = encode_batch(host_->time_us(), options_.wall_clock_ms(), operations);
+    std::string entry = encode_batch(host_->time_us(), options_.wall_clock_ms(), operations,
+                                     host_->log_format() >= raft::kSmallStepsSince);
     const auto place = host_->propose(entry);
     if (!place) {
       // The entry was not written, so put its operations back into the queue.
@@ -112,9 +118,8 @@ void Tree::propose() {
                     std::make_move_iterator(operations.end()));
       return;
     }
-    // Announce the commit without delay, because clients of other members may be waiting for it.
-    // Creates would be about a tenth faster without this, but watches would fire later.
-    host_->announce(place->index);
+    // Clients of other members may wait for the commit, or watch the nodes that it changes.
+    if (host_->now() < remote_clients_until_) host_->announce(place->index);
     queued_bytes_ -= bytes;
     cache_records(entry);
   }
@@ -177,7 +182,8 @@ void Tree::report(raft::Time now) {
                 [&](const auto& each) { return now - each.second > longest; });
   ByteWriter signs;
   const auto add = [&](std::uint64_t session, raft::Time heard_at) {
-    if (contact_at_ && heard_at < *contact_at_) return;
+    // Name at least one session, so that the leader knows that this member has clients.
+    if (contact_at_ && heard_at < *contact_at_ && signs.size() > 0) return;
     signs.u64(session);
     signs.varint(now - heard_at);
   };
@@ -266,13 +272,31 @@ void Tree::load_sessions(std::string after) {
   host_->cache(range, [this, range] {
     if (!leads_) return;
     const std::vector<services::Record> records = state().list(range);
+    std::vector<Close> candidates;
+    std::vector<std::string> passes;
     for (const services::Record& record : records) {
       const std::uint64_t id = session_in(record.key);
       const tree::Session session = decode_session(record.value).value();
       if (!expiry_.knows(id)) expiry_.keep(host_->now(), id, session.epoch, session.timeout_ms);
+      if (session.ephemerals == 0) continue;
+      candidates.push_back({id, session.epoch, 0});
+      passes.push_back(pass_key(id));
+    }
+    if (!passes.empty()) {
+      host_->cache(std::move(passes),
+                   [this, candidates = std::move(candidates)] { continue_closing(candidates); });
     }
     if (records.size() == range.limit) load_sessions(records.back().key);
   });
+}
+
+/// Goes on with the sessions that an earlier leader has begun to close, and which have no pass.
+void Tree::continue_closing(const std::vector<Close>& candidates) {
+  std::vector<std::string> ends;
+  for (const Close& each : candidates) {
+    if (!state().find(pass_key(each.session))) ends.push_back(encode(each));
+  }
+  if (leads_ && !ends.empty()) take(std::move(ends), Origin::kOwn);
 }
 
 void Tree::watch_sessions(const Operation& operation, const Outcome& outcome) {

@@ -31,7 +31,7 @@ class Alone : public services::Host {
   bool leads() const override { return true; }
   const services::StateStore& state() const override { return state_; }
   services::StateStore& writable_state() { return state_; }
-  raft::LogFormat log_format() const override { return raft::kNewestLogFormat; }
+  raft::LogFormat log_format() const override { return format; }
   std::string why_closed() const override { return {}; }
   bool has_disk_backlog() const override { return false; }
   bool is_disk_busy() const override { return false; }
@@ -46,7 +46,7 @@ class Alone : public services::Host {
     proposed_.push_back(std::move(command));
     return services::LogPosition{state_.position().index + proposed_.size(), raft::Term(1)};
   }
-  void announce(raft::Index) override {}
+  void announce(raft::Index index) override { announced = index; }
   void confirm_read(std::function<void(bool)> done) override { done(true); }
   void cache(std::vector<std::string>, std::function<void()> done) override { done(); }
   void cache(services::Range, std::function<void()> done) override {
@@ -59,6 +59,8 @@ class Alone : public services::Host {
   }
 
   raft::Time clock{};
+  raft::LogFormat format = raft::kNewestLogFormat;
+  raft::Index announced{};
   std::string why_full;
   /// Test hook that is called while a range of records is being read from the disk.
   std::function<void()> on_cache;

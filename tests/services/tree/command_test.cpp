@@ -34,12 +34,13 @@ TEST_CASE("every operation survives encoding and decoding") {
     REQUIRE(decoded.ok());
     CHECK(*decoded == operation);
   }
-  for (const bool large_sessions : {false, true}) {
-    std::string entry = encode_batch(1, 2, encoded);
-    if (!large_sessions) entry[1] = 1;  // the version
+  for (const int version : {1, 2, 3}) {
+    std::string entry = encode_batch(1, 2, encoded, version == 3);
+    if (version == 1) entry[1] = 1;
+    CHECK(entry[1] == version);
     const auto batch = decode_batch(entry);
     REQUIRE(batch.ok());
-    CHECK(*batch == Batch{1, 2, kOperations, large_sessions});
+    CHECK(*batch == Batch{1, 2, kOperations, version > 1, version > 2});
   }
 }
 

@@ -66,22 +66,52 @@ TEST_CASE("an idle leader writes the time into its log only while a node has a t
   CHECK(logged_s_at(240) == 180);
 }
 
-TEST_CASE("the leader closes a session with many ephemeral nodes step by step") {
-  Used used;
-  const std::uint64_t session = used.open();
-  const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
-  const std::vector<Change> locks(kEphemeralsPerEntry, lock);
-  for (int times = 0; times < 3; ++times) {
-    REQUIRE(used.takes({encode(Write{session, 1, ++used.ordinals[session], {}, locks})}));
-    used.host.turn(used.tree);
+TEST_CASE("the leader closes a session at once, or step by step if it has many ephemeral nodes") {
+  struct Case {
+    raft::LogFormat format;
+    std::uint32_t nodes;
+    std::uint32_t step;
+  };
+  for (const auto& [format, nodes, step] : {
+           Case{raft::kSmallStepsSince - 1, 3 * kEphemeralsPerEntry, kEphemeralsPerEntry},
+           Case{raft::kSmallStepsSince, kEphemeralsPerEntry, kEphemeralsPerEntry},
+           Case{raft::kSmallStepsSince, 2 * kEphemeralsPerEntry, kEphemeralsPerStep},
+       }) {
+    Used used;
+    used.host.format = format;
+    const std::uint64_t session = used.open();
+    const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
+    const std::vector<Change> locks(kEphemeralsPerEntry, lock);
+    while (used.tree.totals().ephemerals < nodes) {
+      REQUIRE(used.takes({encode(Write{session, 1, ++used.ordinals[session], {}, locks})}));
+      used.host.turn(used.tree);
+    }
+    REQUIRE(used.takes({encode(Close{session, 1, 0})}));
+    for (std::uint32_t left = nodes; left > 0; left -= step) {
+      used.host.turn(used.tree);
+      REQUIRE(used.tree.totals().ephemerals == left - step);
+      if (left == nodes) used.tree.not_leading();  // the next leader must go on at once
+    }
+    CHECK(used.tree.totals().sessions == 0);
   }
-  REQUIRE(used.tree.totals().ephemerals == 3 * kEphemeralsPerEntry);
-  REQUIRE(used.takes({encode(Close{session, 1, 0})}));
-  for (const std::uint32_t left : {2U, 1U, 0U}) {
-    used.host.turn(used.tree);
-    CHECK(used.tree.totals().ephemerals == left * kEphemeralsPerEntry);
+}
+
+TEST_CASE("commits are announced only while another member has clients") {
+  for (const bool has_clients : {false, true}) {
+    Used used;
+    used.open();
+    CHECK(used.host.announced == used.host.state().position().index);
+    const std::string report = "l" + std::string(has_clients ? 9 : 0, '\0');
+    // The leader itself writes the entry that ends the session.
+    while (used.tree.totals().sessions > 0) {
+      REQUIRE(used.host.clock < raft::Time() + 20'000'000);
+      used.host.clock = used.host.clock + 200'000;
+      REQUIRE(used.tree.serve(report, 0, [](const services::LeaderReply& /*reply*/) {}));
+      used.tree.tick(used.host.clock);
+      used.host.turn(used.tree);
+    }
+    CHECK((used.host.announced == used.host.state().position().index) == has_clients);
   }
-  CHECK(used.tree.totals().sessions == 0);
 }
 
 TEST_CASE("if many sessions expire together, each entry deletes a limited number of nodes") {
@@ -167,6 +197,36 @@ struct Recorder final : Client {
   std::string log;
   const Identities nobody{};
 };
+
+TEST_CASE("each report of a follower shows whether it has clients, even if they are idle") {
+  struct Reporting final : Alone {
+    bool leads() const override { return is_leading; }
+    void ask_leader(const services::StateMachine& /*machine*/, std::string request,
+                    raft::Micros /*timeout*/, bool /*repeats*/,
+                    std::function<void(services::LeaderReply)> done) override {
+      report = std::move(request);
+      done(std::string("0"));
+    }
+    bool is_leading = true;
+    std::string report;
+  } host;
+  Tree tree({.serves = true, .random = [] { return 7; }, .wall_clock_ms = [] { return kNowMs; }});
+  tree.start(host);
+  Recorder client(1);
+  tree.open(client, 10'000);
+  host.turn(tree);
+  host.is_leading = false;
+  tree.not_leading();
+  const auto reports_a_session = [&] {
+    host.clock = host.clock + 200'000;
+    tree.tick(host.clock);
+    return host.report.size() > 1;
+  };
+  for (int i = 0; i < 3; ++i) CHECK(reports_a_session());
+  tree.leave(client);
+  reports_a_session();  // may name the client that has left
+  CHECK_FALSE(reports_a_session());
+}
 
 TEST_CASE("a member answers pending writes before it closes its connections at shutdown") {
   Leader leader;

@@ -111,7 +111,7 @@ BUGS = (
         Edit("zookeeper/requests.cpp", "reads.size() == kReadsMax", "reads.size() > kReadsMax"),),
         test="tests/process/zookeeper_exact_limits_test.py"),
     Bug("end-of-session-fires-no-watch", "a session's ephemeral nodes are deleted without events", (
-        Edit("services/tree/execution.cpp", "  if (in_steps) {\n",
-             "  outcome.events.clear();\n  if (in_steps) {\n"),),
+        Edit("services/tree/execution.cpp", "  if (left > 0) {\n",
+             "  outcome.events.clear();\n  if (left > 0) {\n"),),
         test="tests/process/zookeeper_model_test.py"),
 )

@@ -5,6 +5,7 @@
 
 #include "replica/services.h"
 #include "services/series/state_machine.h"
+#include "services/tree/state_machine.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
@@ -16,6 +17,8 @@ namespace {
 raft::LogFormat format_needed_by(const services::Command& command) {
   const auto* tickets = dynamic_cast<const ticket::BatchCommand*>(&command);
   if (tickets != nullptr && tickets->batch().keys_have_users) return raft::kUsersOfKeysSince;
+  const auto* nodes = dynamic_cast<const tree::BatchCommand*>(&command);
+  if (nodes != nullptr && nodes->batch().small_steps) return raft::kSmallStepsSince;
   return raft::kOldestLogFormat;
 }
 
