@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "net/serve/protocol.h"
 
 namespace ticketd::http {
 
@@ -59,13 +60,14 @@ Pipeline::Slot& Pipeline::answer(std::uint64_t place, Slot::State state, std::si
 void Pipeline::close_after_last() { ring_.back().framing.persistent = false; }
 
 [[gnu::flatten]] void Pipeline::take_ready(std::string& out, const ResponseWriter& writer,
-                          metrics::Requests& requests, metrics::Clock::time_point now) {
+                                           metrics::Requests& requests,
+                                           metrics::Clock::time_point now) {
   while (!ring_.empty() && ring_.front().state != Slot::State::kWaiting) {
     Slot& slot = ring_.front();
     if (slot.state == Slot::State::kTicket) {
       writer.write_ticket(out, slot.number, slot.framing);
     } else {
-      out.append(slot.text);
+      serve::move_to(out, slot.text);
     }
     requests.answered(slot.counted, now);
     if (slot.state == Slot::State::kPart) [[unlikely]] {

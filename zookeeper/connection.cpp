@@ -158,10 +158,7 @@ serve::Load Connection::load() const {
 void Connection::write_ready(std::string& out) {
   // Resume the requests that were waiting for time, or for space in the output buffer.
   advance();
-  if (stage_ != Stage::kServing || owner_.tree().may_send_to(*this)) {
-    out.append(ready_);
-    ready_.clear();
-  }
+  if (stage_ != Stage::kServing || owner_.tree().may_send_to(*this)) serve::move_to(out, ready_);
 }
 
 std::size_t Connection::message_bytes(std::string_view out) const {
@@ -175,7 +172,7 @@ void Connection::note_reading() {
 }
 
 bool Connection::is_full() const {
-  return ready_.size() + connection_.output_bytes() > connection_.limits().output_bytes;
+  return ready_.size() + connection_.unsent() > connection_.limits().output_bytes;
 }
 
 void Connection::release_memory() {
@@ -369,7 +366,7 @@ void Connection::on_event(const tree::Event& event, tree::Zxid /*zxid*/) {
   }
   ++events_;
   append_event(ready_, event);
-  if (ready_.size() + connection_.output_bytes() > kUnreadBytesMax) {
+  if (ready_.size() + connection_.unsent() > kUnreadBytesMax) {
     return end("it has too many unread watch events");
   }
   connection_.write_soon();

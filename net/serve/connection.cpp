@@ -1,5 +1,6 @@
 #include "net/serve/connection.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -234,9 +235,10 @@ void Connection::send() {
 }
 
 /// Removes sent bytes from the output buffer. Otherwise the buffer would grow without limit if a
-/// client reads all the time but never catches up.
+/// client reads all the time but never catches up. Waits until half of the buffer is sent, so that
+/// a large response is not moved again after each write.
 void Connection::drop_sent() {
-  if (sent_ >= kSentBytesKept) {
+  if (sent_ >= std::max(kSentBytesKept, unsent())) {
     out_.erase(0, sent_);
     sent_ = 0;
   }

@@ -87,8 +87,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Closes immediately, without calling the owner.
   void abandon();
   const Protocol& protocol() const { return *protocol_; }
-  /// Size of the output buffer, including bytes that were sent but not removed yet.
-  std::size_t output_bytes() const { return out_.size(); }
+  /// Number of bytes in output() that the socket has not taken yet.
+  std::size_t unsent() const { return out_.size() - sent_; }
   /// Index in the owner's list of connections.
   std::size_t index = 0;
   /// The client address that the owner charges this connection to (see
@@ -189,7 +189,6 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   bool drained(const Load& load) const;
   void mark_if_last();
   void later();
-  std::size_t unsent() const { return out_.size() - sent_; }
 
   Owner* owner_;
   const Limits& limits_;

@@ -8,6 +8,17 @@
 
 namespace ticketd::serve {
 
+/// Appends `text` to `out` and empties it. Hands a large text over without a copy if `out` is
+/// empty.
+inline void move_to(std::string& out, std::string& text) {
+  if (out.empty() && text.size() > out.capacity()) {
+    out.swap(text);
+  } else {
+    out.append(text);
+  }
+  text.clear();
+}
+
 /// The pending requests of a connection.
 struct Load {
   /// Number of requests whose responses write_ready() has not written yet.

@@ -18,6 +18,8 @@ constexpr std::size_t kRefusedAtOnce = 100;
 /// Minimum interval between warnings about TLS, because clients with the wrong settings keep
 /// reconnecting.
 constexpr std::chrono::minutes kBetweenTlsWarnings{1};
+/// A ticket needs several rounds of the event loop, and may wait for three slices in each.
+constexpr std::chrono::milliseconds kSlice{1};
 constexpr std::chrono::milliseconds kShortestCheck{5};
 constexpr std::chrono::milliseconds kLongestCheck{1000};
 
@@ -148,6 +150,10 @@ void Server::resume_later(std::shared_ptr<Connection> connection) {
   if (to_resume_.size() == 1) {
     asio::post(loop_, lifetime_.guard([this] { resume(); }));
   }
+}
+
+bool Server::is_slice_over() const {
+  return Connection::Clock::now() - ready_set_->time() >= kSlice;
 }
 
 void Server::resume() {

@@ -115,9 +115,6 @@ class Server : public Connection::Owner {
   /// Maximum size of a read.
   static constexpr std::size_t kReadBytes = std::size_t{64} * 1024;
 
-  /// Long enough for a full batch of tickets, so that only expensive requests are postponed.
-  static constexpr std::chrono::milliseconds kSlice{2};
-
   /// Creates the protocol of a new connection. The protocol may outlive the server until its
   /// pending calls have ended. Also called before start(), for clients that are turned away.
   std::unique_ptr<Protocol> make_protocol(Connection& connection) override = 0;
@@ -130,9 +127,7 @@ class Server : public Connection::Owner {
   Encryption* encryption() override { return encryption_; }
   void on_tls_rejected(const Connection& connection, const std::string& why) override;
   void resume_later(std::shared_ptr<Connection> connection) override;
-  bool is_slice_over() const override {
-    return Connection::Clock::now() - ready_set_->time() >= kSlice;
-  }
+  bool is_slice_over() const override;
   void closed(Connection& connection) override;
 
   void start_accepting();

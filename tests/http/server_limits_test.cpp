@@ -215,8 +215,8 @@ TEST_CASE("the output buffer stays small if a client reads steadily but never ca
       loop.poll();
       loop.restart();
     }
-    most = std::max(most, one.connection->output_bytes());
-    caught_up += one.connection->output_bytes() == 0;
+    most = std::max(most, one.connection->output().size());
+    caught_up += one.connection->output().size() == 0;
     taken += one.client.read_some(asio::buffer(buffer), error);
   }
   CHECK(caught_up == 0);
