@@ -92,8 +92,13 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
   return sorted;
 }
 
+/// Sorted entries point to random places in memory, which the processor cannot predict.
 [[gnu::flatten]] void write_entries(std::span<const Changes::Entry> entries, ByteWriter& out) {
-  for (const Changes::Entry& entry : entries) write_change(out, {entry.key, entry.value()});
+  constexpr std::size_t kLookahead = 16;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (i + kLookahead < entries.size()) __builtin_prefetch(entries[i + kLookahead].key.data());
+    write_change(out, {entries[i].key, entries[i].value()});
+  }
 }
 
 /// Returns true if the sorted changes share few pages, like the new lines of a register.

@@ -20,6 +20,9 @@ class RunWalk final : public RecordWalk {
   std::optional<Change> next() override {
     std::optional<Change> change;
     if (!at_) return change;
+    // A merge reads more runs at a time than the processor can follow by itself.
+    constexpr std::size_t kAheadBytes = 256;
+    if (at_.rest().size() > kAheadBytes) __builtin_prefetch(at_.rest().data() + kAheadBytes);
     change.emplace().key = at_.key();
     if (!at_.is_removal()) change->value = at_.value();
     at_.advance();
