@@ -35,10 +35,11 @@ constexpr std::chrono::seconds kOldMemberTime{2};
 /// How long a member may be silent while it sends its snapshot.
 constexpr std::chrono::seconds kSnapshotTime{10};
 
-net::Outcome ask_for_status(const std::string& address, const net::Security& security) {
+net::Outcome ask_old_member(net::KeptConnection& connection, const std::string& address,
+                            const net::Call& call, const net::Security& security) {
   const net::Clock::time_point deadline = net::Clock::now() + kOldMemberTime;
-  return net::KeptConnection().ask(address, net::StatusCall{}, std::nullopt, deadline, deadline,
-                                   security, deadline + net::kHandshakeTime);
+  return connection.ask(address, call, std::nullopt, deadline, deadline, security,
+                        deadline + net::kHandshakeTime);
 }
 
 /// Returns the absolute path without a trailing slash. Does not resolve symbolic links.
@@ -77,12 +78,32 @@ Result<replica::RecoveryPlan> numbers_of_member(const std::string& address,
   PeerRpcClient rpc(kSnapshotTime, security);
   const auto member =
       MemberSnapshot::take_from(rpc, address, status.cluster_id, status.applied_index);
-  Result<replica::RecoveryPlan> plan = member ? numbers_in(**member) : member.error();
-  if (!plan) return plan;
-  for (const net::MemberView& view : status.members) {
-    plan->old_addresses.insert(view.member.addresses.peer);
+  return member ? numbers_in(**member) : member.error();
+}
+
+/// Unlike a snapshot, this needs no space on the member's disk.
+Result<replica::RecoveryPlan> sequences_of_member(const std::string& address,
+                                                  const net::StatusReply& status,
+                                                  const net::Security& security) {
+  replica::RecoveryPlan plan;
+  plan.before.cluster_id = status.cluster_id;
+  plan.last_term = status.term;
+  plan.last_index = status.applied_index;
+  plan.old_beginning = status.beginning;
+  net::KeptConnection connection;
+  ticket::Query query = ticket::Lookup{{""}};
+  while (true) {
+    const auto page = expect<net::QueryReply>(
+        ask_old_member(connection, address, net::QueryCall{query, true, 1'000'000}, security)
+            .reply);
+    if (!page) return page.error();
+    for (const ticket::Found& found : page->found) {
+      plan.sequences.push_back({found.sequence, found.last.value_or(0)});
+    }
+    const bool is_listing = std::holds_alternative<ticket::Listing>(query);
+    if (page->found.empty() || (is_listing && !page->more)) return plan;
+    query = ticket::Listing{"", page->found.back().sequence, ticket::kMaxListed};
   }
-  return plan;
 }
 
 }  // namespace
@@ -183,9 +204,18 @@ void NewerData::read_member(const OldAddress& place, const net::Security& securi
   const auto status = expect<net::StatusReply>(place.outcome.reply);
   if (!status) return note("the node" + at, status.error());
   const std::string source = node_name(status->self.node) + at;
-  if (is_related(status->cluster_id, source)) {
-    note(source, numbers_of_member(place.address, *status, security));
+  if (!is_related(status->cluster_id, source)) return;
+  Result<replica::RecoveryPlan> plan = numbers_of_member(place.address, *status, security);
+  if (!plan) {
+    note("the series of " + source, plan.error());
+    plan = sequences_of_member(place.address, *status, security);
   }
+  if (plan) {
+    for (const net::MemberView& view : status->members) {
+      plan->old_addresses.insert(view.member.addresses.peer);
+    }
+  }
+  note(source, std::move(plan));
 }
 
 bool NewerData::is_related(std::uint64_t cluster_id, const std::string& source) {
@@ -252,7 +282,8 @@ std::vector<OldAddress> probe_old_addresses(const replica::RecoveryPlan& plan,
   std::vector<std::future<OldAddress>> asked;
   for (const std::string& address : plan.addresses()) {
     asked.push_back(std::async(std::launch::async, [address, &security] {
-      OldAddress place{address, ask_for_status(address, security)};
+      net::KeptConnection connection;
+      OldAddress place{address, ask_old_member(connection, address, net::StatusCall{}, security)};
       if (!place.outcome.connected) return place;
       const auto node = server::probe_all({address}, security).front().answer;
       place.is_waiting = node && node->state <= net::Probed::State::kClosed;

@@ -5,7 +5,7 @@ keep_test.py has the same rule for `keep`, and tries more lists."""
 
 import shutil
 
-from support import isolation
+from support import isolation, troubles
 from support.harness import ProcessTest, main, wait_until
 from support.node import ticketd
 
@@ -117,6 +117,26 @@ class NearbyInvoices(ProcessTest):
         self.assert_exit(1, self.resume(node, STALE), "to undo a mistake, add --never-used")
         self.assert_exit(0, self.resume(node, STALE, "--never-used"))
         self.assertEqual(["2", "2", "N2027-1"], self.next_numbers(node))
+
+
+class MemberWithFullDisk(ProcessTest):
+    def test_recover_counts_from_its_sequences_and_says_that_its_series_are_unknown(self):
+        cluster = self.new_cluster(0)
+        shims = troubles.begin_with_shims(cluster)
+        leader = cluster.lead(cluster[1])
+        cluster.wait_equal()
+        cluster[3].stop()
+        self.assert_exit(0, leader.ticketd("next", "orders", "--count", 5000))
+        cluster.wait_equal()
+        leader.kill()
+        with troubles.full_disk(shims[2]):
+            self.assert_exit(
+                0, ticketd("recover", "--path", cluster[3].directory, "--forward", 9, "--yes"),
+                "(?s)found in:\n +node 2 .*cannot be read:\n +the series of node 2 ")
+        cluster[2].stop()
+        cluster[3].rejoin()
+        taken = wait_until(lambda: cluster[3].ticketd("next", "orders").out, "an id")
+        self.assertGreater(int(taken), 5000)
 
 
 if __name__ == "__main__":
