@@ -209,6 +209,17 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
              survey.numbering.text(period, last, {.format = survey.numbering.current_format()}) +
              ", because the list says that the numbers up to it are from before ticketd."});
   }
+  if (const auto& awaited = survey.summary().awaited;
+      awaited.size() == series::kAwaitedPeriodsMax) {
+    all.push_back(
+        {"unchecked-periods",
+         "Another cluster was ahead in " + std::to_string(awaited.size()) +
+             " periods or more, and its numbers in those before " +
+             escaped(awaited.front().period) +
+             " were not kept. If the list lacks any, they would be issued again. Check it "
+             "against that cluster's data first "
+             "(docs/operating/two-clusters.md#compare-both-clusters)."});
+  }
   doubt_lost_import(survey, plan, all);
   doubt_incomplete_import(survey, all);
   doubt_below_import(survey, all);
@@ -272,7 +283,7 @@ std::vector<Objection> unreached_numbers(const Survey& survey, const Plan& plan)
   std::vector<Objection> all;
   for (const auto& [period, number, text] : survey.summary().awaited) {
     const std::uint64_t next = std::max(first_free(survey, plan, period), listed[period]);
-    if (next > number || is_final(survey.shown, period, {})) continue;
+    if (next > number || is_sealed(survey.shown, period, {})) continue;
     all.push_back({"behind-other-cluster", "another cluster has issued the numbers up to " +
                                                escaped(text) + ", but the list lacks the last " +
                                                std::to_string(number + 1 - next) + " of them"});

@@ -119,6 +119,48 @@ class NearbyInvoices(ProcessTest):
         self.assertEqual(["2", "2", "N2027-1"], self.next_numbers(node))
 
 
+class Periods(ProcessTest):
+    def restore_behind(self, definition, before, after):
+        """Takes the lines `before`, makes a backup, and takes the lines `after`. Restores the backup
+        beside the newer data, and returns the running node."""
+        cluster = self.new_cluster(1)
+        old, backup = cluster[1], cluster.directory / "backup"
+        self.file = cluster.directory / "list.csv"
+        self.assert_exit(0, old.ticketd("series", "create", "s", "--format", definition))
+        for lines in (before, after):
+            self.file.write_text(lines, "utf-8")
+            self.assert_exit(0, old.ticketd("series", "take", "s", "--file", self.file))
+            if not backup.exists():
+                self.assert_exit(0, old.ticketd("backup", backup))
+        old.stop()
+        node = cluster.add(2)
+        self.assert_exit(0, ticketd(*node.command_line("restore", backup, "--id", 2),
+                                    "--forward", 9, "--yes"))
+        node.rejoin()
+        wait_until(lambda: node.ticketd("next").code == 0, "the node to serve")
+        return node
+
+    def resume(self, node, lines, *options):
+        self.file.write_text("reference,number\n" + lines, "utf-8")
+        return node.ticketd("series", "resume", "s", self.file, *options)
+
+    def test_a_closing_during_the_pause_does_not_excuse_missing_numbers(self):
+        node = self.restore_behind("{year}-{number}", "reference,date\na,2025-12-01\n",
+                                   "reference,date\nb,2025-12-02\n")
+        self.assert_exit(0, node.ticketd("series", "close", "s", "--until", "2025-12-31", "--yes"))
+        self.assert_exit(1, self.resume(node, "a,2025-1\n", "--yes"), "up to 2025-2")
+        self.assert_exit(0, self.resume(node, "a,2025-1\nb,2025-2\n", "--yes"))
+
+    def test_resume_asks_if_it_could_not_check_all_periods(self):
+        shops = [f"s{number:02}" for number in range(33)]
+        node = self.restore_behind("{period}-{number}", *(
+            "reference,period\n" + "".join(f"{letter}{shop},{shop}\n" for shop in shops)
+            for letter in "ab"))
+        lines = [f"a{shop},{shop}-1\n" for shop in shops] + [f"b{shop},{shop}-2\n" for shop in shops]
+        lines.remove("bs00,s00-2\n")
+        self.assert_exit(1, self.resume(node, "".join(lines)), "those before s01 were not kept")
+
+
 class MemberWithFullDisk(ProcessTest):
     def test_recover_counts_from_its_sequences_and_says_that_its_series_are_unknown(self):
         cluster = self.new_cluster(0)
@@ -129,6 +171,7 @@ class MemberWithFullDisk(ProcessTest):
         self.assert_exit(0, leader.ticketd("next", "orders", "--count", 5000))
         cluster.wait_equal()
         leader.kill()
+        shutil.rmtree(leader.directory)
         with troubles.full_disk(shims[2]):
             self.assert_exit(
                 0, ticketd("recover", "--path", cluster[3].directory, "--forward", 9, "--yes"),
