@@ -12,6 +12,7 @@ from support.faulty_proxy import Fault, error_for, id_in, read_frame
 from support.harness import ProcessTest, main
 from support.http_client import Connection
 from support.node import ticketd
+from support.tiers import tier
 
 QUIET_S = 0.02
 ITEMS = range(1_000)
@@ -65,6 +66,13 @@ def silence(client, *_):
 
 def busy(client, requests, replies):
     client.sendall(b"".join([error_for(requests[0], Fault.BUSY), *replies[1:]]))
+
+
+def unknown_at(position):
+    def answer(client, requests, replies):
+        replies[position] = error_for(requests[position], Fault.OUTCOME_UNKNOWN)
+        client.sendall(b"".join(replies))
+    return answer
 
 
 def trickle(client, _, replies):
@@ -186,17 +194,28 @@ class FarCommands(ProcessTest):
         self.file.write_text(documents, "utf-8")
         self.far("series", "check", "--all", self.file, faults=(cut, busy, cut), connections=3)
 
+    @tier("gate")
     def test_the_lines_of_a_period_stay_in_order_and_survive_lost_replies(self):
         self.far("series", "create", "s", "--format", "{period}-{number}")
         self.file.write_text(for_each("reference,number\n", "a#,a-1#\nb#,b-1#\nc#,c#-1\n"))
         self.far("series", "import", "s", self.file, "--yes", faults=(cut, busy), connections=2)
         self.assertIn("differences: 0", self.far("series", "check", "s", self.file))
 
+    @tier("gate")
     def test_a_change_that_must_not_be_repeated_is_sent_once(self):
         self.put_for_each("t#", "t#/pause", items=range(5))
         error = self.far("series", "resume", "--all", faults=(cut,), code=1)
         self.assertIn("outcome unknown", error)
         self.assertEqual(5, self.link.round_trips[-1])
+
+    @tier("gate")
+    def test_a_command_fails_if_any_request_of_a_round_fails(self):
+        for position in (0, 2, -1):
+            with self.noting(f"position {position}"):
+                self.put_for_each("t#", "t#/pause", items=range(5))
+                faults = [unknown_at(position)]
+                error = self.far("series", "resume", "--all", faults=faults, code=1)
+                self.assertIn("outcome unknown", error)
 
 
 if __name__ == "__main__":

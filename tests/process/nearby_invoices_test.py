@@ -161,6 +161,55 @@ class Periods(ProcessTest):
         self.assert_exit(1, self.resume(node, "".join(lines)), "those before s01 were not kept")
 
 
+class SeveralCopies(ProcessTest):
+    def setUp(self):
+        self.cluster = self.new_cluster(1)
+        self.series("create", "s", "--format", "{period}-{number}")
+        self.oldest = self.backup_after("abc")
+        self.middle = self.backup_after("aabb")
+        self.newest = self.backup_after("ac")
+        self.cluster[1].stop()
+
+    def series(self, *words):
+        self.assert_exit(0, self.cluster[1].ticketd("series", *words))
+
+    def backup_after(self, periods):
+        """Takes a number in each of the periods, which are letters. Returns a new backup."""
+        for index, period in enumerate(periods):
+            self.series("take", "s", f"{periods}{index}", "--period", period)
+        backup = self.cluster.directory / periods
+        self.assert_exit(0, self.cluster[1].ticketd("backup", backup))
+        return backup
+
+    def continue_beside(self, copies, later_copies=()):
+        """Restores the oldest backup beside `copies`, and recovers beside any `later_copies`."""
+        number = len(self.cluster.nodes) + 1
+        folder = self.cluster.directory / f"machine{number}"
+        folder.mkdir()
+        node = self.cluster.add(number, directory=folder / "data")
+        restore = node.command_line("restore", shutil.copy(self.oldest, folder), "--id", number)
+        recover = ["recover", "--path", node.directory]
+        for words, nearby in ((restore, copies), (recover, later_copies)):
+            for index, copy in enumerate(nearby):
+                shutil.copy(copy, folder / f"copy{index}")
+            if nearby:
+                self.assert_exit(0, ticketd(*words, "--forward", 9, "--yes"))
+        node.rejoin()
+        wait_until(lambda: node.ticketd("next").code == 0, "the node to serve")
+        return node
+
+    def test_resume_asks_for_the_highest_number_of_each_period_in_any_copy(self):
+        stale = self.cluster.directory / "list.csv"
+        stale.write_text("reference,number\nabc0,a-1\n", "utf-8")
+        for first, second in ((self.middle, self.newest), (self.newest, self.middle)):
+            for steps in ([[first, second]], [[first], [second]]):
+                with self.noting(steps):
+                    node = self.continue_beside(*steps)
+                    self.assert_exit(1, node.ticketd("series", "resume", "s", stale),
+                                     "(?s)up to a-4.*up to b-3.*up to c-2")
+                    node.stop()
+
+
 class MemberWithFullDisk(ProcessTest):
     def test_recover_counts_from_its_sequences_and_says_that_its_series_are_unknown(self):
         cluster = self.new_cluster(0)

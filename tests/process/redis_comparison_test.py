@@ -148,6 +148,13 @@ class OneAtATime(BothServers):
             self.compare_state()
         self.assertGreater(self.successes, rounds * 0.6)
 
+    def test_each_lock_command_that_shares_the_log_entry_of_another(self):
+        for template in LOCK_COMMANDS * 10:
+            self.compare(command(self.random, ["SETNX $lock $token"]))
+            self.compare_state()
+            self.compare(["EXISTS", *LOCKS], command(self.random, [template]))
+            self.compare_state()
+
     def test_transactions(self):
         rounds = scaled(1000, at_least=200)
         for _ in range(rounds):
