@@ -121,15 +121,15 @@ class NearbyInvoices(ProcessTest):
 
 class Periods(ProcessTest):
     def restore_behind(self, definition, before, after):
-        """Takes the lines `before`, makes a backup, and takes the lines `after`. Restores the backup
-        beside the newer data, and returns the running node."""
+        """Takes the lines `before`, makes a backup, and takes the lines `after`. Restores the
+        backup beside the newer data, and returns the running node."""
         cluster = self.new_cluster(1)
         old, backup = cluster[1], cluster.directory / "backup"
-        self.file = cluster.directory / "list.csv"
+        file = cluster.directory / "takes.csv"
         self.assert_exit(0, old.ticketd("series", "create", "s", "--format", definition))
         for lines in (before, after):
-            self.file.write_text(lines, "utf-8")
-            self.assert_exit(0, old.ticketd("series", "take", "s", "--file", self.file))
+            file.write_text(lines, "utf-8")
+            self.assert_exit(0, old.ticketd("series", "take", "s", "--file", file))
             if not backup.exists():
                 self.assert_exit(0, old.ticketd("backup", backup))
         old.stop()
@@ -141,8 +141,9 @@ class Periods(ProcessTest):
         return node
 
     def resume(self, node, lines, *options):
-        self.file.write_text("reference,number\n" + lines, "utf-8")
-        return node.ticketd("series", "resume", "s", self.file, *options)
+        file = node.directory.parent / "list.csv"
+        file.write_text("reference,number\n" + lines, "utf-8")
+        return node.ticketd("series", "resume", "s", file, *options)
 
     def test_a_closing_during_the_pause_does_not_excuse_missing_numbers(self):
         node = self.restore_behind("{year}-{number}", "reference,date\na,2025-12-01\n",
@@ -156,8 +157,8 @@ class Periods(ProcessTest):
         node = self.restore_behind("{period}-{number}", *(
             "reference,period\n" + "".join(f"{letter}{shop},{shop}\n" for shop in shops)
             for letter in "ab"))
-        lines = [f"a{shop},{shop}-1\n" for shop in shops] + [f"b{shop},{shop}-2\n" for shop in shops]
-        lines.remove("bs00,s00-2\n")
+        lines = [f"a{shop},{shop}-1\n" for shop in shops]
+        lines += [f"b{shop},{shop}-2\n" for shop in shops[1:]]
         self.assert_exit(1, self.resume(node, "".join(lines)), "those before s01 were not kept")
 
 
