@@ -84,7 +84,7 @@ void Node::State::answer_older_term(MemberId from, const Message& message) {
                               .conflict_index = {},
                               .conflict_term = {}});
   } else if (std::holds_alternative<HeartbeatRequest>(message)) {
-    // Round 0 confirms no read. The sender may lead again in our term, and count its rounds anew.
+    // Round 0 confirms no read. The sender may lead again in our term, where its rounds restart.
     send(from, HeartbeatResponse{.term = term, .round = 0});
   } else if (const auto* snapshot = std::get_if<SnapshotRequest>(&message)) {
     send(from, SnapshotResponse{.term = term,

@@ -265,8 +265,6 @@ void Connection::start_change(std::uint64_t place) {
 /// the changes that follow them.
 void Connection::on_group(const std::vector<std::uint64_t>& places,
                           const ticket::GroupAnswer& all) {
-  // Hold back all commands until each read is in its place again.
-  begin_run(Order::kAlone);
   const auto* unknown = std::get_if<services::Unknown>(&all);
   for (std::size_t i = 0; i < places.size(); ++i) {
     const bool is_read = pipeline_.at(places[i]).order == Order::kRead;
@@ -280,7 +278,6 @@ void Connection::on_group(const std::vector<std::uint64_t>& places,
       on_done(places[i], ticket::answer_at(all, i));
     }
   }
-  end_run(Order::kAlone);
 }
 
 void Connection::on_done(std::uint64_t place, const ticket::Answer& outcome) {

@@ -64,8 +64,8 @@ class Connection final : public serve::Protocol {
   template <class Write>
   void answer(Call& call, metrics::Outcome outcome, Write write);
   void answer_encoded(Call& call, metrics::Outcome outcome, std::string bytes);
-  /// Returns the call that follows `call` with `between` other commands in between, or null if that
-  /// command is no call that waits to start.
+  /// Returns the command that follows `call`, after skipping `between` others. Returns null unless
+  /// that command is a call that has not started.
   Call* waiting_after(const Call& call, std::size_t between);
   /// Returns up to `max` waiting calls of the same class that directly follow `call`. `call` then
   /// needs one more answer() for each of them, and only the last one destroys it.

@@ -71,7 +71,7 @@ class LockCall : public Call {
     reply_for(*this, connection, answer);
   }
 
-  /// Writes the next reply of this call, which is that of `call`: itself, or one of its successors.
+  /// Answers `call`, which is this call or the next of its successors.
   void reply_for(LockCall& call, Connection& connection, const lock::Answer& answer) {
     Result<std::string>& reply = call.reply_;
     metrics::Outcome counted = reply ? metrics::Outcome::kDone : metrics::Outcome::kRefused;

@@ -69,7 +69,7 @@ struct LockServer : ServerFixture {
 
   const std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
   lock::Applied locks;
-  /// The outcome that the next attempts get as that of their predecessor.
+  /// Passed to each attempt as the outcome of the previous one.
   lock::Outcome previous;
   bool hold = false;
   std::size_t transactions = 0;

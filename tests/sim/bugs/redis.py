@@ -44,8 +44,8 @@ BUGS = (
         test=LIMITS_TEST),
     Bug("unanswered-watch-is-forgotten",
         "a WATCH that the cluster has refused does not stop the next EXEC", (
-            Edit("redis/calls/lock_calls.cpp", "if (is_watch_) reply_ ?",
-                 "if (is_watch_ && std::holds_alternative<lock::Outcome>(answer)) reply_ ?"),),
+            Edit("redis/calls/lock_calls.cpp", "if (is_watch_) reply ?",
+                 "if (is_watch_ && std::holds_alternative<lock::Outcome>(answer)) reply ?"),),
         test="tests/process/degraded_cluster_test.py"),
     Bug("exists-of-a-second-counter",
         "a script's EXISTS of a second counter gets the answer for the first", (

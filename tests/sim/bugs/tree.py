@@ -9,9 +9,7 @@ TIMEOUTS_TEST = "tests/process/timeouts_test.py"
 BUGS = (
     Bug("signs-through-followers-ignored",
         "the leader ignores signs of life of clients at other nodes", (
-        Edit("services/tree/tree_leader.cpp",
-             "    case kReport:\n      on_activity_report(rest);\n",
-             "    case kReport:\n"),),
+        Edit("services/tree/tree_leader.cpp", "      on_activity_report(rest);\n", ""),),
         harness=("--nemesis", "cut-clients", "--workload", "tree-sessions")),
     Bug("contact-before-signs",
         "a node relies on its contact with the leader before the leader knows its clients", (
