@@ -1,6 +1,5 @@
 // status, remove, transfer, upgrade: commands for the members of a running cluster.
 #include <algorithm>
-#include <cstdlib>
 
 #include "base/text/times.h"
 #include "cli/commands/commands.h"
@@ -92,9 +91,6 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   const Result<Addresses> contacts = contacts_of(command.target);
   if (!contacts) return fail(contacts.error());
   Result<net::StatusReply> node = first_answer<net::StatusReply>(rpc, *contacts, net::StatusCall{});
-  if (!node && command.target.peers.empty() && std::getenv("TICKETD_NODES") != nullptr) {
-    print_note("commands ignore TICKETD_NODES: they read peer addresses from TICKETD_CLUSTER");
-  }
   if (!node) return fail(node.error());
   status::StatusView view{*std::move(node), std::nullopt, command.may_found};
   view.leader = leader_status(rpc, view.node);

@@ -1,6 +1,7 @@
 #include "cli/rpc/local_node.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <thread>
 
 #include "cli/console.h"
@@ -154,6 +155,9 @@ Result<Addresses> contacts_of(const Target& target) {
     std::this_thread::sleep_for(kBetweenGlances);
   }
   if (!target.cluster.empty()) return target.cluster;
+  if (std::getenv("TICKETD_NODES") != nullptr) {
+    print_note("commands ignore TICKETD_NODES: they read peer addresses from TICKETD_CLUSTER");
+  }
   const Result<std::string> address = address_by_port(target);
   if (!address) return address.error();
   return Addresses{*address};

@@ -38,16 +38,21 @@ class Limits(ProcessTest):
 
 
 class Variables(ProcessTest):
-    def test_status_names_its_variable_to_a_user_who_has_set_the_one_of_the_libraries(self):
+    def test_commands_name_their_variable_to_a_user_who_has_set_the_one_of_the_libraries(self):
         cluster = self.new_cluster(1)
         absent_node = cluster.add(2)
-
-        def status(**variables):
-            return ticketd(*absent_node.command_line("status"), env=variables)
-        self.assertNotIn("TICKETD_", self.assert_exit(1, status()).err)
-        self.assert_exit(1, status(TICKETD_NODES=cluster[1].url), "from TICKETD_CLUSTER")
-        found = status(TICKETD_NODES=cluster[1].url, TICKETD_CLUSTER=cluster[1].listens_at)
-        self.assertEqual("", self.assert_exit(0, found).err)
+        for_libraries = {"TICKETD_NODES": cluster[1].url}
+        for_both = {**for_libraries, "TICKETD_CLUSTER": cluster[1].listens_at}
+        for failure, command, job in ((1, "status", []), (1, "next", []), (1, "series list", []),
+                                      (125, "lock a", ["--", "true"])):
+            words = [*absent_node.command_line(*command.split()), *job]
+            brief = {"TICKETD_REQUEST_TIMEOUT": "200"}
+            with self.noting(command):
+                self.assertNotIn("TICKETD_",
+                                 self.assert_exit(failure, ticketd(*words, env=brief)).err)
+                self.assert_exit(failure, ticketd(*words, env=brief | for_libraries),
+                                 "from TICKETD_CLUSTER")
+                self.assertNotIn("TICKETD_", self.assert_exit(0, ticketd(*words, env=for_both)).err)
 
 
 class Signals(ProcessTest):
