@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Runs the SQL of the guides for ids and for locks on PostgreSQL and MariaDB."""
+"""Runs the SQL of the guides for ids and for locks on PostgreSQL, MariaDB and SQLite."""
 
 import importlib
 import re
+import sqlite3
 import unittest
 
 from support.harness import main
@@ -118,6 +119,25 @@ class MariaDB(PostgreSQL):
             session = self.shop(integer, f"{integer} AUTO_INCREMENT")
             self.assertIn(" AUTO_INCREMENT=4 ", run(session, read)[0][1])
             self.assert_moves_and_widens(session, remove_default.replace(" INT ", f" {integer} "))
+
+
+class SQLite(unittest.TestCase):
+    def test_the_copy_of_a_table_keeps_all_rows_and_takes_only_given_ids(self):
+        connection = sqlite3.connect(":memory:", isolation_level=None)
+        self.addCleanup(connection.close)
+        session = connection.cursor()
+        run(session, """PRAGMA foreign_keys = ON;
+            CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, cents int);
+            CREATE TABLE items (order_id int REFERENCES orders (id) ON DELETE CASCADE);
+            INSERT INTO orders (cents) VALUES (5), (6);
+            INSERT INTO items VALUES (2)""")
+        copy, = found_in(MOVING_IN, "```sql\n-- SQLite\n(.*?)```")
+        run(session, f"{copy} PRAGMA foreign_keys = ON")
+        self.assertEqual([(1, 5, None), (2, 6, 2)],
+                         run(session, "SELECT * FROM orders LEFT JOIN items ON id = order_id"))
+        run(session, "INSERT INTO orders VALUES (7, 1); INSERT INTO items VALUES (7)")
+        for wrong in ("INSERT INTO orders (cents) VALUES (1)", "INSERT INTO items VALUES (3)"):
+            self.assertRaises(sqlite3.IntegrityError, run, session, wrong)
 
 
 if __name__ == "__main__":
