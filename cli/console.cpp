@@ -88,9 +88,11 @@ int fail_usage(const std::string& message) {
 
 int fail_unchanged(const Error& error) { return fail("nothing was changed: " + error.message); }
 
-Status ask_to_go_ahead(bool yes) {
+Status ask_to_go_ahead(bool yes, const std::string& confirmation) {
   if (yes) return {};
-  if (::isatty(STDIN_FILENO) == 0) return Error{"nothing was changed: add --yes to confirm"};
+  if (::isatty(STDIN_FILENO) == 0) {
+    return Error{"nothing was changed: add " + confirmation + " to confirm"};
+  }
   return agrees("\nContinue?") ? Status() : Error{"nothing was changed"};
 }
 

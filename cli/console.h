@@ -42,8 +42,8 @@ int fail_unchanged(const Error& error);
 bool agrees(const std::string& question);
 /// Asks for confirmation on the terminal before a change that cannot be undone. If `yes` is true,
 /// succeeds without asking. Without a terminal, fails unless `yes` is true. The error says that
-/// nothing was changed.
-Status ask_to_go_ahead(bool yes);
+/// nothing was changed, and tells the user to add the options in `confirmation`.
+Status ask_to_go_ahead(bool yes, const std::string& confirmation);
 
 /// Like print_error(), without the program's name. For progress and advice.
 void print_note(std::string_view message);

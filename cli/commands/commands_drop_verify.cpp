@@ -52,8 +52,8 @@ int drop(const DropCommand& command) {
   if (command.yes) {
     print_note("destroying the data in " + command.directory.in_words());
   } else if (::isatty(STDIN_FILENO) == 0) {
-    return fail("drop destroys the data in " + command.directory.in_words() +
-                ": add --yes to confirm");
+    return fail("drop destroys the data in " + command.directory.in_words() + ": add " +
+                command.directory.commands.confirmation() + " to confirm");
   } else if (!agrees("Destroy all data of the node in " + command.directory.in_words() +
                      "? Its cluster will still count this node as a member;\n"
                      "to remove the node from the cluster first, use `ticketd leave`. Continue?")) {

@@ -153,7 +153,9 @@ int keep(const KeepCommand& command, PeerRpcClient& rpc) {
     return fail_unchanged(upgraded.error());
   }
   print_note(keep_preview(*plan, command));
-  if (Status agreed = ask_to_go_ahead(command.yes); !agreed) return fail(agreed.error());
+  const Status agreed =
+      ask_to_go_ahead(command.yes, command.target.directory.commands.confirmation());
+  if (!agreed) return fail(agreed.error());
   if (Status led = lead_with_this_release(rpc, *contacts, plan->status); !led) {
     return fail_unchanged(led.error());
   }

@@ -169,7 +169,8 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, std::uint
   if (possible) possible = ask_members(*plan, newer, security);
   if (!possible) return fail_unchanged(possible.error());
   const auto describe = [&] { return data + described(*plan, newer); };
-  if (Status agreed = confirm(*plan, describe, command.yes); !agreed) return fail(agreed.error());
+  const Status agreed = confirm(*plan, describe, command.yes, command.directory.commands);
+  if (!agreed) return fail(agreed.error());
   if (Status recovered = replica::recover(disk, *plan); !recovered) {
     return fail_unchanged(recovered.error());
   }

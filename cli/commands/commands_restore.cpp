@@ -165,7 +165,8 @@ int restore(const RestoreCommand& command, const net::Security& security) {
     return data + (concerns_sequences(plan) ? "\n" : "") +
            described(plan, newer, command.directory);
   };
-  if (Status agreed = confirm(plan, describe, command.yes); !agreed) return fail(agreed.error());
+  const Status agreed = confirm(plan, describe, command.yes, command.directory.commands);
+  if (!agreed) return fail(agreed.error());
   if (Status written = write_node(command, **backup, plan); !written) {
     return fail(Error{"nothing was restored: " + written.error().message});
   }

@@ -210,8 +210,8 @@ Status check_forward(const replica::RecoveryPlan& plan) {
                ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
 }
 
-Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe,
-               bool yes) {
+Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe, bool yes,
+               const SuggestedCommands& commands) {
   const auto read_clock = [&plan]() -> Status {
     plan.clock_ms = now_ms();
     const Status possible = check_forward(plan);
@@ -220,7 +220,7 @@ Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& 
   };
   if (Status possible = read_clock(); !possible) return possible;
   print_note(describe());
-  if (Status agreed = ask_to_go_ahead(yes); !agreed) return agreed;
+  if (Status agreed = ask_to_go_ahead(yes, commands.confirmation()); !agreed) return agreed;
   return read_clock();
 }
 

@@ -44,6 +44,7 @@ Status check_forward(const replica::RecoveryPlan& plan);
 
 /// Prints the preview that `describe` returns, and asks unless `yes` is true. Reads the clock into
 /// the plan and calls check_forward() both before and after that, because the answer may take long.
-Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe, bool yes);
+Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe, bool yes,
+               const SuggestedCommands& commands);
 
 }  // namespace ticketd::cli

@@ -44,6 +44,9 @@ SuggestedCommands::SuggestedCommands(const Given& given)
       if (row.value == nullptr && value == "no") options_ += "=no";
     }
   }
+  if (given.has("config") && given.origin("config").source == Origin::Source::kService) {
+    confirmation_ += " --config " + service_file_;
+  }
   if (!given.has("path")) return;
   directory_ = given.all("path").front();
   if (given.origin("path").source != Origin::Source::kFile) return;

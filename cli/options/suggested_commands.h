@@ -21,6 +21,9 @@ class SuggestedCommands {
   /// Appends the options that select the node, as in "ticketd drop --path store2".
   std::string with_options(const std::string& command) const { return command + options_; }
   std::string start() const;
+  /// Returns the options that run the same command on the same node, without a question. With
+  /// --yes alone, a command does not find the installed service.
+  const std::string& confirmation() const { return confirmation_; }
   /// Advice to append to an error about a directory without a node. May be empty.
   std::string for_service() const;
   /// Advice to append to an error that occurs because the node is running.
@@ -47,6 +50,7 @@ class SuggestedCommands {
   std::string directory_;
   /// The options, quoted for a shell. Each begins with a space.
   std::string options_;
+  std::string confirmation_ = "--yes";
   /// Configuration file of the installed service. Empty if no service is installed.
   std::string service_file_;
   /// True if the node's configuration file is service_file_.

@@ -77,7 +77,7 @@ Status confirm_closing(const SeriesCommand& command, const series::Outcome& show
       (close.period.empty() ? "the whole series " : "period " + close.period + " of series ") +
       series::in_single_quotes(close.series) +
       " for ever: it will accept no take, void or import.");
-  return ask_to_go_ahead(false);
+  return ask_to_go_ahead(false, command.target.directory.commands.confirmation());
 }
 
 /// Returns true if `line` can be a later state of the register's document.
@@ -269,7 +269,8 @@ int close_books(const SeriesCommand& command, series::CloseUntil close, SeriesCl
     print_note("This closes the books of series " + series::in_single_quotes(close.series) +
                " forever: it will accept no take, void or import with a date up to " +
                close.date.text() + ".");
-    if (Status agreed = ask_to_go_ahead(false); !agreed) return fail(agreed.error());
+    const Status agreed = ask_to_go_ahead(false, command.target.directory.commands.confirmation());
+    if (!agreed) return fail(agreed.error());
   }
   close.may_wait = shown->series.front().is_paused;
   if (Status closed = client.change(close); !closed) return fail(closed.error());

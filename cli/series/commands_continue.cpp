@@ -42,7 +42,9 @@ Result<series::Place> last_place(const SeriesCommand& command, const series::Pla
              series::command_for("continue", summary.name, " " + counter,
                                  series::period_option(printed->place.period)) +
              " instead.");
-  if (const Status agreed = ask_to_go_ahead(command.yes); !agreed) return agreed.error();
+  const Status agreed =
+      ask_to_go_ahead(command.yes, command.target.directory.commands.confirmation());
+  if (!agreed) return agreed.error();
   return typed;
 }
 

@@ -259,11 +259,14 @@ class Insertion {
   /// Nothing shows whether a whole series was lost, so --all always asks a person at a terminal.
   Status confirm() const {
     if (command_.yes) return {};
-    if (!is_for_all_ || ::isatty(STDIN_FILENO) == 0) return ask_to_go_ahead(doubts_.empty());
-    print_note(
-        "A series that was created in the lost time, and is not created again by now, will issue "
-        "its numbers a second time.");
-    return ask_to_go_ahead(false);
+    const bool always_asks = is_for_all_ && ::isatty(STDIN_FILENO) != 0;
+    if (always_asks) {
+      print_note(
+          "A series that was created in the lost time, and is not created again by now, will issue "
+          "its numbers a second time.");
+    }
+    return ask_to_go_ahead(!always_asks && doubts_.empty(),
+                           command_.target.directory.commands.confirmation());
   }
 
   std::string plans_text() const {

@@ -159,8 +159,8 @@ Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place
   if (!node.may_found) {
     return wait_for(
         "a member with data: all nodes on the --cluster list are empty. A new cluster would start "
-        "its numbers at 1 again. If volumes are missing, mount them, or restore a backup. Only for "
-        "the first start, run `ticketd found` with the nodes' --config or --cluster");
+        "all numbers over. If volumes are missing, mount them, or restore a backup. Only for the "
+        "first start, run `ticketd found` with the nodes' --config or --cluster");
   }
   if (place > 0) return wait_for(view.address(0) + " to start a new cluster");
   return {Act::kFound, {}, place};

@@ -186,6 +186,24 @@ class Service(ProcessTest):
             self.assert_exit(1, answer, f"'store'.*add --config {self.configuration}")
         self.node.rejoin()
 
+    def test_the_options_that_a_preview_suggests_act_on_the_node_that_it_has_shown(self) -> None:
+        def confirm(*command: object) -> None:
+            preview = self.assert_exit(1, self.command(*command), "add --yes .*to confirm")
+            options = preview.err.rpartition("add ")[2].split()[:-2]
+            self.assert_exit(0, ticketd(*command, *options, program=self.program,
+                                        cwd=self.cluster.directory))
+        self.node.start()
+        backup = self.cluster.directory / "backup"
+        self.assert_exit(0, self.command("series", "create", "bills"))
+        self.assert_exit(0, self.command("backup", backup))
+        confirm("series", "close", "bills")
+        self.node.stop()
+        confirm("recover", "--forward", 9)
+        confirm("drop")
+        confirm("restore", backup, "--id", 1, "--forward", 1000)
+        self.node.rejoin()
+        self.assertEqual("1001\n", self.assert_exit(0, self.command("next")).out)
+
     def test_a_node_started_by_hand_does_not_use_the_data_of_the_service(self) -> None:
         answer = self.command()
         self.assert_exit(1, answer, "No database available.*systemctl start ticketd")
