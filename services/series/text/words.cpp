@@ -76,8 +76,8 @@ std::string pause_text(const Summary& series) {
            command_for("resume", series.name, " FILE");
   }
   return "series " + in_single_quotes(series.name) +
-         " is paused, because a recovery, a restore or a `keep` may have missed its last numbers: "
-         "an administrator must run " +
+         " is paused, because a recovery or a restore may have lost its last numbers: an "
+         "administrator must run " +
          command_for("resume", series.name, " FILE") +
          (series.counts.is_empty() ? ", or `ticketd series resume --all` if it is new" : "");
 }
