@@ -98,10 +98,10 @@ TEST_CASE("the help states the accepted range of every option that has limits") 
     // The largest number of a series is among the limits in docs/invoices/rules.md.
     if (accepts.most >= series::kNumberMax) continue;
     const std::uint64_t unit = std::string_view(row.value) == "S" ? load::kSecond : 1;
-    const std::string most = std::to_string(accepts.most / unit);
     const std::string least =
         accepts.least < unit && accepts.least > 0 ? "0.001" : std::to_string(accepts.least / unit);
-    const std::string range = " " + least + " to " + most, text = std::string(row.text) + " ";
+    const std::string range = " " + least + " to " + std::to_string(accepts.most / unit);
+    const std::string text = std::string(row.text) + " ";
     CAPTURE(text);
     const std::size_t at = text.find(range);
     REQUIRE(at != std::string::npos);

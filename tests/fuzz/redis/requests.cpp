@@ -58,15 +58,6 @@ std::string describe(const Requests& requests) {
   return all;
 }
 
-std::string describe(const ticket::Query& query) {
-  std::string all;
-  for (const std::string& sequence : std::get<ticket::Lookup>(query).sequences) {
-    check_name(sequence);
-    all += sequence + " ";
-  }
-  return all;
-}
-
 std::string describe(const Result<MemberChange>& change) {
   if (!change) return change.error().message;
   ENSURE(change->address.empty() || parse_address(change->address).ok());
