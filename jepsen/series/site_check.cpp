@@ -89,14 +89,19 @@ class SiteChecker {
     }
   }
 
+  /// `keep` turns the fence into a pause at some time before it ends. A paused series answers a
+  /// repeated take, so only a new reference proves that it has issued a number.
   void check_new_series(const SiteReturn& site) {
+    const std::set<std::string> numbered = references_before(site.met_ns);
+    const auto is_new = [&](const Step& take) { return !numbered.contains(take.path); };
     for (std::uint32_t at = 0; at < steps_.size(); ++at) {
       const Step& step = steps_[at];
       if (!is_at_new_site(step, site) || is_site_request(step)) continue;
       if (step.error == kFenced && site.met_ns == kNever) {
         report("the new cluster stops its series for a site that has nothing new", {at});
       }
-      if (has_issued(step) && step.invoked_ns > site.met_ns && step.time_ns < site.kept_ns) {
+      if (has_issued(step) && step.invoked_ns > site.met_ns && step.time_ns < site.kept_ns &&
+          std::ranges::any_of(split(step), is_new)) {
         report("the new cluster serves series, although it lacks changes of the old site", {at});
       }
     }
@@ -132,6 +137,18 @@ class SiteChecker {
   static bool is_at_new_site(const Step& step, const SiteReturn& site) {
     return !site.is_old(step.node) && step.invoked_ns >= site.begin_ns &&
            step.invoked_ns <= site.end_ns;
+  }
+
+  /// Returns the references that may have a number from a take that was sent by this time.
+  std::set<std::string> references_before(std::int64_t time_ns) const {
+    std::set<std::string> references;
+    for (const Step& step : steps_) {
+      if (step.type == EventType::kFail || step.invoked_ns > time_ns) continue;
+      for (const Step& take : split(step)) {
+        if (take.function == kTake) references.insert(take.path);
+      }
+    }
+    return references;
   }
 
   /// Reports only the first violation of each kind, because the following requests repeat it.

@@ -119,13 +119,27 @@ TEST_CASE_FIXTURE(ReturnHistory, "a site with nothing new must not stop the new 
 }
 
 TEST_CASE_FIXTURE(ReturnHistory, "series that lack changes of the old site must wait for keep") {
+  refused(kTake, "b", kFenced).node = kOldNode;
   event("begin-keep");
   event("keep");
-  take("b", 2).node = kNewNode;
+  SUBCASE("a take") { take("b", 2).node = kNewNode; }
+  SUBCASE("a batch with one new reference") { batch("ab", {1, 2}).node = kNewNode; }
   event("healed-keep");
   event("end-keep");
   CHECK(findings_with({kFirstA, kSecondB}) ==
         "the new cluster serves series, although it lacks changes of the old site");
+}
+
+TEST_CASE_FIXTURE(ReturnHistory, "a repeated take may succeed before the command keep has ended") {
+  SUBCASE("after a take") { unknown(kTake, "b").node = kNewNode; }
+  SUBCASE("after a batch") { batch("ab").node = kNewNode; }
+  event("begin-keep");
+  event("keep");
+  take("b", 2).node = kNewNode;
+  batch("ab", {1, 2}).node = kNewNode;
+  event("healed-keep");
+  event("end-keep");
+  CHECK(findings_with({kFirstA, kSecondB}) == "");
 }
 
 TEST_CASE_FIXTURE(SeriesHistory, "a return proves nothing unless both sites have answered") {
