@@ -309,6 +309,8 @@ TEST_CASE("broken connections between members never leave a request with an unkn
     knobs.break_permille = 20;
     knobs.abandon_permille = 1'000;
     knobs.keyed_permille = 0;
+    // After a lost reply, a refusal of the whole forwarded call is unknown: see is_verdict().
+    knobs.allow_delete = true;
     Simulation simulation(plan, knobs, nullptr);
     simulation.run();
     CHECK(simulation.statistics.repeated > 0);
