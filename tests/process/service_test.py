@@ -195,8 +195,9 @@ class Service(ProcessTest):
         self.node.start()
         backup = self.cluster.directory / "backup"
         self.assert_exit(0, self.command("series", "create", "bills"))
+        self.assert_exit(0, self.command("series", "take", "bills", "a"))
         self.assert_exit(0, self.command("backup", backup))
-        confirm("series", "close", "bills")
+        confirm("series", "close", "bills", "--last", 1)
         self.node.stop()
         confirm("recover", "--forward", 9)
         confirm("drop")
