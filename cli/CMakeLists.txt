@@ -57,6 +57,9 @@ foreach(program ticketd ticketd-portable)
   # with it. The sanitizers bring their own.
   if(NOT TICKETD_SANITIZE)
     target_link_libraries(${program} PRIVATE jemalloc::jemalloc)
+    # Debian's libstdc++ is older than the compiler. The program has a private copy of the new one,
+    # so that it runs where the compiler is not installed.
+    target_link_options(${program} PRIVATE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
   endif()
 endforeach()
 # For package/tarball.cmake, which puts its libraries there. They find each other in the same way, which takes
@@ -64,5 +67,5 @@ endforeach()
 set_target_properties(ticketd-portable PROPERTIES
   EXCLUDE_FROM_ALL TRUE
   BUILD_WITH_INSTALL_RPATH TRUE
-  INSTALL_RPATH "$ORIGIN/../lib/ticketd"
-  LINK_OPTIONS -Wl,--disable-new-dtags)
+  INSTALL_RPATH "$ORIGIN/../lib/ticketd")
+target_link_options(ticketd-portable PRIVATE LINKER:--disable-new-dtags)

@@ -28,18 +28,14 @@ target_compile_options(
             # Messages contain relative paths such as "raft/node.cpp".
             -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # GCC 12 wrongly warns about overlapping copies in std::string (GCC bug 105651), and about
-  # uninitialized variables in inactive alternatives of a std::variant.
-  target_compile_options(ticketd_options INTERFACE -Wno-restrict -Wno-maybe-uninitialized)
-  # GCC 14 wrongly warns about moving a long std::string.
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-    target_compile_options(ticketd_options INTERFACE -Wno-array-bounds -Wno-stringop-overflow)
-  endif()
+  # GCC wrongly warns about inactive alternatives of a std::variant, and about inlined strings.
+  target_compile_options(ticketd_options INTERFACE -Wno-maybe-uninitialized -Wno-array-bounds
+                                                   -Wno-stringop-overflow -Wno-stringop-overread)
   # The sanitizers do not check alignment.
   target_compile_options(ticketd_options INTERFACE -Wcast-align=strict)
 else()
-  # A current clang warns about macros of doctest and templates of GCC 12's library. In a unity
-  # build, it also reports names that shadow those of other files.
+  # Clang warns about macros of doctest and templates of fmt. In a unity build, it also reports
+  # names that shadow those of other files.
   target_compile_options(ticketd_options INTERFACE -Wno-unknown-warning-option -Wno-c2y-extensions
                                                    -Wno-deprecated-declarations -Wno-shadow)
 endif()
@@ -94,9 +90,6 @@ if(TICKETD_SANITIZE AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_link_libraries(ticketd_options INTERFACE $<LINK_ONLY:Asio::Asio>)
 endif()
 if(ticketd_is_unity_build AND NOT TICKETD_CCACHE)
-  # With precompiled headers, GCC 12 wrongly warns about strings in functions with [[gnu::flatten]].
-  target_compile_options(ticketd_options INTERFACE -Wno-array-bounds -Wno-stringop-overflow
-                                                   -Wno-stringop-overread)
   foreach(level hot cold test)
     set(empty ${PROJECT_BINARY_DIR}/third_party/${level}_headers.cpp)
     file(CONFIGURE OUTPUT ${empty} CONTENT "")

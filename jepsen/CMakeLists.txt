@@ -28,7 +28,7 @@ ticketd_library(jepsen TEST
           tree/session_checker.cpp tree/watch_checker.cpp tree/workload.cpp
   LINKS base protocol_clients jute tls Asio::Asio CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
 
-# GCC 12 reports a mismatched new and delete if it inlines only one of the two functions that allocate
+# GCC reports a mismatched new and delete if it inlines only one of the two functions that allocate
 # and free an Asio coroutine. In a unity build, it also warns about local types in a coroutine.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(jepsen PUBLIC -Wno-mismatched-new-delete -Wno-subobject-linkage)

@@ -48,7 +48,7 @@ class Switches(unittest.TestCase):
                  "": ("", "", 111)}
         variants = {name: PROGRAM.replace(old, new) for name, (old, new, _) in edits.items()}
         program = new_directory(self) / "program"
-        subprocess.run([os.environ.get("CXX", "c++"), "-std=c++20", "-w", "-xc++", "-", "-o",
+        subprocess.run([os.environ.get("CXX", "c++"), "-std=c++23", "-w", "-xc++", "-", "-o",
                         program], input=with_switches(PROGRAM, variants), text=True, check=True)
         for name, (_, _, value) in edits.items():
             self.assertTrue(can_switch(PROGRAM, variants[name]), name)
