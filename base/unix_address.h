@@ -18,7 +18,7 @@ inline Result<sockaddr_un> unix_address(std::string_view path) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   constexpr std::size_t kBytesMax = sizeof address.sun_path - 1;
   if (path.empty()) return Error{"the path of the socket is missing"};
-  if (path.find('\0') != std::string_view::npos) return Error{"the path contains a null byte"};
+  if (path.contains('\0')) return Error{"the path contains a null byte"};
   if (path.size() > kBytesMax) {
     return Error{"the path of a socket must be at most " + std::to_string(kBytesMax) +
                  " bytes long, not " + std::to_string(path.size())};

@@ -94,7 +94,7 @@ int tcp_socket() {
 
 /// Listens on a Unix socket if `where` contains a slash, otherwise on that port of 127.0.0.1.
 int listen_on(const std::string& where) {
-  const bool is_path = where.find('/') != std::string::npos;
+  const bool is_path = where.contains('/');
   const int socket = is_path ? must(::socket(AF_UNIX, SOCK_STREAM, 0)) : tcp_socket();
   if (is_path) {
     sockaddr_un address{AF_UNIX, {}};

@@ -196,7 +196,7 @@ Status Exchange::decrypt(std::string_view received, Clock::time_point deadline) 
   Status written = to_send.empty() ? Status() : write(to_send, deadline);
   if (!opened) {
     barred_ = true;
-    declined_ = received.find(kMagic) != std::string_view::npos;
+    declined_ = received.contains(kMagic);
     return Error{describe_failure(opened.error(), *channel_, received)};
   }
   decoder_.feed(plain);

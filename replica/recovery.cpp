@@ -270,7 +270,7 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
 std::vector<std::string> RecoveryPlan::addresses() const {
   std::vector<std::string> all;
   const auto add = [&all](const std::string& address) {
-    const bool is_new = !address.empty() && std::ranges::find(all, address) == all.end();
+    const bool is_new = !address.empty() && !std::ranges::contains(all, address);
     if (is_new && all.size() < kOldAddressesMax) all.push_back(address);
   };
   for (const raft::Member& member : members.members()) add(member.addresses.peer);

@@ -46,7 +46,7 @@ inline Death run_in_child(const std::function<void()>& action) {
 inline void check_aborts_with(const std::function<void()>& action, const std::string& expected) {
   const Death death = run_in_child(action);
   CHECK(death.aborted);
-  CHECK_MESSAGE(death.output.find(expected) != std::string::npos, death.output);
+  CHECK_MESSAGE(death.output.contains(expected), death.output);
 }
 
 }  // namespace ticketd

@@ -18,7 +18,7 @@ std::string difference(const Found& found, const Wanted& wanted) {
                          const std::vector<std::string>& others, const std::string& what) {
     std::string names;
     for (const std::string& name : some) {
-      if (std::find(others.begin(), others.end(), name) == others.end()) names += " " + name;
+      if (!std::ranges::contains(others, name)) names += " " + name;
     }
     return names.empty() ? names : what + names;
   };

@@ -426,7 +426,7 @@ void Connection::reconfigure(jute::Reader& in) {
   const bool names_servers = (joining + all).empty() || (joining + all).starts_with("server.");
   if (changes != all.empty() || !names_servers) return answer(Code::kBadArguments);
   const tree::Identity super{"super", ""};
-  const bool may = std::find(identities_.begin(), identities_.end(), super) != identities_.end();
+  const bool may = std::ranges::contains(identities_, super);
   answer(may ? Code::kReconfigDisabled : Code::kNoAuth);
 }
 

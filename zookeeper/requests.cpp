@@ -43,7 +43,7 @@ tree::Acl read_acl(jute::Reader& in) {
 }
 
 bool has_form_of_path(std::string_view path) {
-  return !path.empty() && path.front() == '/' && path.find('\0') == std::string_view::npos;
+  return !path.empty() && path.front() == '/' && !path.contains('\0');
 }
 
 Change read_create(Op op, jute::Reader& in, const tree::Identities& client) {

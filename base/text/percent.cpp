@@ -11,7 +11,7 @@ namespace {
 
 bool is_plain(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-         std::string_view("-._~/").find(c) != std::string_view::npos;
+         std::string_view("-._~/").contains(c);
 }
 
 std::string encoded_except(std::string_view text, bool (*is_kept)(char)) {

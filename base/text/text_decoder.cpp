@@ -51,7 +51,7 @@ std::string_view marked_encoding(std::string_view beginning) {
 
 Result<TextDecoder> TextDecoder::open(std::string_view encoding) {
   // A suffix such as //IGNORE could drop characters.
-  if (encoding.find('/') == std::string_view::npos) {
+  if (!encoding.contains('/')) {
     iconv_t opened = ::iconv_open("UTF-8", std::string(encoding).c_str());
     if (reinterpret_cast<std::intptr_t>(opened) != -1)
       return TextDecoder({opened, ::iconv_close}, encoding);
@@ -115,7 +115,7 @@ Result<std::string> plain_text(std::string_view saved) {
     Result<std::string> text = decoder ? decoder->decode(saved, true) : decoder.error();
     return text ? std::move(text) : with_advice(text.error());
   }
-  if (saved.find('\0') != std::string_view::npos)
+  if (saved.contains('\0'))
     return with_advice(Error{"there is a zero byte, as in UTF-16 without a byte order mark"});
   std::string text;
   append_with_line_feeds(saved, text);

@@ -34,7 +34,7 @@ Result<std::vector<std::string>> read_proofs(const std::string& file) {
   std::istringstream lines(*text);
   for (std::string line; std::getline(lines, line);) {
     if (line.empty()) continue;
-    if (line.find(':') == std::string::npos) {
+    if (!line.contains(':')) {
       return Error{file + " must have USER:PASSWORD on each line"};
     }
     credentials.push_back(std::move(line));

@@ -89,7 +89,7 @@ Status Record::save() const {
   std::string text = std::string(kFirstLine) + "\n";
   for (const std::string& path : paths_) {
     // Skip paths with a newline. Servers do not accept them anyway.
-    if (path.find('\n') == std::string::npos) text.append(path).append("\n");
+    if (!path.contains('\n')) text.append(path).append("\n");
   }
   const std::string next = file_ + ".new";
   Result<store::File> out = store::File::open(next, store::File::Mode::kCreate);

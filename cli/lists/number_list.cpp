@@ -26,7 +26,7 @@ constexpr std::size_t kTitlesMax = 20;
 
 /// Returns true if the text is in `words`, which has a space around each word. Ignores case.
 bool is_one_of(std::string_view text, std::string_view words) {
-  return words.find(' ' + in_lower_case(text) + ' ') != std::string_view::npos;
+  return words.contains(' ' + in_lower_case(text) + ' ');
 }
 
 /// Returns true if the cells name the columns. Otherwise they may be a key with a broken number,
@@ -86,7 +86,7 @@ std::string doubt_about(std::string_view key, std::string_view separator) {
   if (is_one_of(key, " total sum ")) return "may be the label of a sum";
   // Between spaces, redis-cli's "1) 7" would look like a key and a number.
   const std::string_view ends = separator == " " ? ",;|:=)" : ",;|:=";
-  return ends.find(key.back()) != std::string_view::npos ? "ends with a separator" : "";
+  return ends.contains(key.back()) ? "ends with a separator" : "";
 }
 
 /// Returns true for a line such as "orders 1,500" or "orders 1500,00", which a comma would split in
@@ -233,7 +233,7 @@ class ListReader {
     }
     if (is_comment(text)) return skip_comment();
     if (text.starts_with("-[ RECORD")) return Error{"this is expanded output: run psql without -x"};
-    const bool is_split = separator_ != " " && line_.find(separator_) != std::string_view::npos;
+    const bool is_split = separator_ != " " && line_.contains(separator_);
     const std::string name = separator_ == "\t"  ? "tab"
                              : separator_ == " " ? "space"
                                                  : in_quotes(separator_);

@@ -21,7 +21,7 @@ constexpr const char* kSayIfHeader =
     "If every line is a reference, add --no-header. If the file has a header, add --column "
     "reference=TITLE";
 
-bool has_space(std::string_view text) { return text.find(' ') != std::string_view::npos; }
+bool has_space(std::string_view text) { return text.contains(' '); }
 
 bool looks_like_uuid(std::string_view text) {
   return text.size() == 36 && std::ranges::count(text, '-') == 4 &&
@@ -144,7 +144,7 @@ class TakeReader {
     const bool allows_spaces = options_.has_no_header || first_.empty() || has_space(first_);
     const std::string_view text = content_of(cell);
     const auto splits = [&](std::string_view separator) {
-      return text.find(separator) != std::string_view::npos && (separator != " " || !allows_spaces);
+      return text.contains(separator) && (separator != " " || !allows_spaces);
     };
     return !cell.is_quoted && std::ranges::any_of(kListSeparators, splits);
   }

@@ -67,11 +67,11 @@ Outcome outcome_of_http(const Work& work, const client::HttpAnswer& answer, Repl
     constexpr std::array kRedirects{301U, 302U, 307U, 308U};
     reply.leader = answer.redirect;
     const bool redirects =
-        std::ranges::find(kRedirects, answer.status) != kRedirects.end() && !reply.leader.empty();
+        std::ranges::contains(kRedirects, answer.status) && !reply.leader.empty();
     return redirects ? Outcome::kMoved : Outcome::kUnexpected;
   }
   if (!work.takes_tickets()) {
-    return outcome_of(answer.body.find(work.expect) != std::string_view::npos);
+    return outcome_of(answer.body.contains(work.expect));
   }
   if (answer.is_replayed) return Outcome::kUnexpected;
   if (work.batch != 0) return outcome_of(read_json_batch(work, answer.body, reply));
@@ -169,7 +169,7 @@ Parsed take_redis(const Work& work, std::string_view& input, Reply& reply) {
   } else if (work.takes_tickets()) {
     reply.outcome = outcome_of(read_tickets(work, said, reply));
   } else {
-    reply.outcome = outcome_of(reply.body.find(work.expect) != std::string_view::npos);
+    reply.outcome = outcome_of(reply.body.contains(work.expect));
   }
   return parsed;
 }

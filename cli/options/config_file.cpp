@@ -17,7 +17,7 @@ constexpr std::string_view kBlanks = " \t";
 /// that values may contain it.
 std::string_view without_comment(std::string_view line) {
   for (std::size_t at = line.find('#'); at != std::string_view::npos; at = line.find('#', at + 1)) {
-    if (at == 0 || kBlanks.find(line[at - 1]) != std::string_view::npos) return line.substr(0, at);
+    if (at == 0 || kBlanks.contains(line[at - 1])) return line.substr(0, at);
   }
   return line;
 }
@@ -60,12 +60,12 @@ Result<ConfigLine> parse_line(std::string_view line) {
 
 /// Returns why a path is not what its author meant, or null.
 const char* mistake_in_path(std::string_view path) {
-  if (path.starts_with('$') || path.find("${") != std::string_view::npos) {
+  if (path.starts_with('$') || path.contains("${")) {
     return "contains a variable, which ticketd does not expand: write the full path";
   }
   if (path.starts_with('=') || path.starts_with('>')) return "follows a wrong sign: write one '='";
   for (const std::string_view comment : {" #", " ;", " //", "\t;", "\t//"}) {
-    if (path.find(comment) != std::string_view::npos) return "ends with a comment: remove it";
+    if (path.contains(comment)) return "ends with a comment: remove it";
   }
   if (path.ends_with(';') || path.ends_with(',')) return "ends with a separator: remove it";
   return nullptr;

@@ -15,7 +15,7 @@ std::map<std::string, std::string> go_flags() {
 
 Result<Address> parse_go_address(const std::string& text, const std::string& empty_host) {
   if (!text.starts_with(':')) return parse_address(text);
-  const bool is_ipv6 = empty_host.find(':') != std::string::npos;
+  const bool is_ipv6 = empty_host.contains(':');
   return parse_address((is_ipv6 ? "[" + empty_host + "]" : empty_host) + text);
 }
 

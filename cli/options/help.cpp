@@ -39,7 +39,7 @@ bool is_shared(const OptionRow& row) { return row.commands == kEveryCommand; }
 void append_all_options(std::string& out) {
   std::vector<std::string_view> groups;
   for (const OptionRow& row : kOptions) {
-    if (std::find(groups.begin(), groups.end(), row.group) == groups.end()) {
+    if (!std::ranges::contains(groups, row.group)) {
       groups.push_back(row.group);
     }
   }

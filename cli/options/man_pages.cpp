@@ -109,7 +109,7 @@ std::string options() {
   std::string out;
   std::vector<std::string_view> groups;
   for (const OptionRow& first : kOptions) {
-    if (std::find(groups.begin(), groups.end(), first.group) != groups.end()) continue;
+    if (std::ranges::contains(groups, first.group)) continue;
     groups.emplace_back(first.group);
     out += ".SS " + plain(first.group) + "\n";
     for (const OptionRow& row : kOptions) {

@@ -13,8 +13,7 @@ void require_servers(Option option, const std::vector<std::string>& servers, Val
 }
 
 bool has_form_of_path(const std::string& path) {
-  return path == "/" ||
-         (path.starts_with('/') && !path.ends_with('/') && path.find("//") == std::string::npos);
+  return path == "/" || (path.starts_with('/') && !path.ends_with('/') && !path.contains("//"));
 }
 
 void check_subtree(const std::string& path, Values& values) {

@@ -161,8 +161,7 @@ struct Planner {
       contradict(
           "period-closed", listed,
           " cannot be added, because the books are closed until " + summary.closed_until.text());
-    } else if (listed.is_bare &&
-               (!summary.earlier.empty() || line.text.find("??") != std::string::npos)) {
+    } else if (listed.is_bare && (!summary.earlier.empty() || line.text.contains("??"))) {
       contradict("ambiguous-text", listed, " could have had several texts: write its whole text");
     } else if (const Status fits = check_fit(line, survey.numbering, survey.shown.now_s); !fits) {
       contradict("unfit", listed, fits.error().message);

@@ -30,8 +30,7 @@ void CrossSiteCheck::add(std::string_view name, std::string_view value) {
 }
 
 bool CrossSiteCheck::may_be_rebound(std::string_view host) const {
-  return has_language_ && !has_fetch_mode_ && host.find('.') != std::string_view::npos &&
-         !leads_to_one_machine(host);
+  return has_language_ && !has_fetch_mode_ && host.contains('.') && !leads_to_one_machine(host);
 }
 
 bool CrossSiteCheck::is_cross_site(std::string_view host) const {

@@ -13,7 +13,7 @@ void IgnoredNames::add(std::string_view name) {
   // In broken JSON, or in a form that was encoded twice, the value looks like a part of the name.
   name = name.substr(0, std::min(name.find_first_of(":="), kNameBytesMax));
   if (name.empty() || names_.size() == kNamesMax) return;
-  if (std::ranges::find(names_, name) == names_.end()) names_.emplace_back(name);
+  if (!std::ranges::contains(names_, name)) names_.emplace_back(name);
 }
 
 std::string IgnoredNames::text() const {

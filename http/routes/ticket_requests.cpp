@@ -36,7 +36,7 @@ constexpr std::size_t kFoundBytes = 48;
 /// for the unnamed sequence.
 ticketd::Status read_name(std::string_view key, std::string& name) {
   if (key.empty()) return {};
-  if (key.find('%') == std::string_view::npos) return ticket::check_name(name.append(key));
+  if (!key.contains('%')) return ticket::check_name(name.append(key));
   auto decoded = key_of(key);
   if (!decoded) return std::move(decoded).error();
   name = *std::move(decoded);

@@ -13,7 +13,7 @@ bool disturbs_timing(std::string_view fault) {
   constexpr std::string_view kTimingFaults[] = {"clock-jump", "clock-strobe", "clock-drift",
                                                 "slow-links", "lossy-links",  "narrow-links",
                                                 "bit-flips"};
-  return std::ranges::find(kTimingFaults, fault) != std::end(kTimingFaults);
+  return std::ranges::contains(kTimingFaults, fault);
 }
 
 /// Returns true for operations that need a majority.

@@ -172,13 +172,13 @@ Result<Step> parse_step(std::string_view line) {
     in.expect('{');
     while (!in.accept('}')) {
       const std::string_view key = in.keyword();
-      if (std::ranges::find(seen, key) != seen.end()) in.fail(std::string(key) + " appears twice");
+      if (std::ranges::contains(seen, key)) in.fail(std::string(key) + " appears twice");
       seen.push_back(key);
       parse_step_field(in, key, step);
     }
     if (in.peek() != '\0') in.fail("unexpected text after the step");
     for (const std::string_view key : {"process", "type", "f", "time"}) {
-      if (std::ranges::find(seen, key) == seen.end()) in.fail("missing :" + std::string(key));
+      if (!std::ranges::contains(seen, key)) in.fail("missing :" + std::string(key));
     }
     if (!is_request(step.function) && step.function != StepFunction::kUses &&
         step.type != EventType::kInfo) {

@@ -120,16 +120,12 @@ std::vector<fs::path> files_of(const Cluster& cluster, std::uint32_t node, const
   return files;
 }
 
-bool mentions(std::string_view log, std::string_view part) {
-  return log.find(part) != std::string_view::npos;
-}
-
 /// Returns what the node has logged since the last call. Records a failure if an intact node has
 /// tried to repair itself.
 std::string read_new_lines(FaultContext& context, std::uint32_t node) {
   std::string log = file_text(context.cluster.log(node), context.log_read[node]);
   context.log_read[node] += log.size();
-  if (!context.damaged.contains(node) && (mentions(log, kRestarted) || mentions(log, kRepairing))) {
+  if (!context.damaged.contains(node) && (log.contains(kRestarted) || log.contains(kRepairing))) {
     context.failures.push_back(node_names({node}) + " is intact, but tried to repair itself; see " +
                                context.cluster.log(node).string());
   }
@@ -148,9 +144,8 @@ bool wait_verified(FaultContext& context, std::uint32_t node) {
   return wait_until(std::chrono::minutes(2), [&] {
     const std::string log = file_text(context.cluster.log(node), context.log_read[node]);
     // The first verification may have begun before the damage.
-    const std::size_t from =
-        mentions(log, kRepairing) ? log.rfind(kRepairing) : log.find(kVerified);
-    const bool verified = from != std::string::npos && mentions(log.substr(from + 1), kVerified);
+    const std::size_t from = log.contains(kRepairing) ? log.rfind(kRepairing) : log.find(kVerified);
+    const bool verified = from != std::string::npos && log.substr(from + 1).contains(kVerified);
     return !context.cluster.running(node) ||
            (verified && !fs::exists(context.cluster.data(node) / "damaged"));
   });
@@ -305,9 +300,9 @@ Status check_repairs(FaultContext& context, std::vector<std::string>& failures) 
     if (!wait_verified(context, node)) fail("did not verify its data");
     const std::string log = read_new_lines(context, node);
     if (cluster.running(node)) {
-      context.outcome = mentions(log, kRepairing) ? "repaired itself" : "needed no repair";
-      if (worn_out && mentions(log, kRepairing)) fail("repaired itself four times in a day");
-    } else if (worn_out && mentions(log, kWornOut) && cluster.ending(node) == Cluster::kRefused) {
+      context.outcome = log.contains(kRepairing) ? "repaired itself" : "needed no repair";
+      if (worn_out && log.contains(kRepairing)) fail("repaired itself four times in a day");
+    } else if (worn_out && log.contains(kWornOut) && cluster.ending(node) == Cluster::kRefused) {
       context.outcome = "exited after three repairs, and got a new disk";
       cluster.wipe(node);
       const std::uint32_t contact = all_except(context, {node}).front();

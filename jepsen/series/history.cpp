@@ -34,8 +34,8 @@ std::string date_of(std::int64_t month, std::int64_t day) {
 }
 
 std::string refusal_in(std::string_view message) {
-  if (message.find("is paused") != std::string_view::npos) return std::string(kPaused);
-  return std::string(message.find("fenced: ") != std::string_view::npos ? kFenced : message);
+  if (message.contains("is paused")) return std::string(kPaused);
+  return std::string(message.contains("fenced: ") ? kFenced : message);
 }
 
 Step take_in(const Step& batch, const BatchTake& take) {

@@ -18,10 +18,6 @@ constexpr std::string_view kBehindText = "is behind the application";
 /// The largest page of the register. No period gets as many numbers.
 constexpr const char* kPageLimit = "1000";
 
-bool mentions(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
-
 using Parameters = std::vector<std::pair<std::string, std::string>>;
 
 bool closes_by_date(const Step& step) { return step.function == kClose && step.day != kMissing; }
@@ -96,15 +92,15 @@ bool read_voided(std::string_view text, Step& step) {
 }
 
 bool read_conflict(std::string_view text, Step& step) {
-  if (mentions(text, kBehindText)) {
+  if (text.contains(kBehindText)) {
     return step.expected != kMissing && conclude(step, EventType::kFail, kBehind);
   }
   if (is_dated(step.data)) {
     const bool is_expected =
         step.function == kClose
-            ? mentions(text, "the last number of") || mentions(text, "has no number")
-            : mentions(text, "is closed") || mentions(text, "needs a later date") ||
-                  mentions(text, "another fingerprint");
+            ? text.contains("the last number of") || text.contains("has no number")
+            : text.contains("is closed") || text.contains("needs a later date") ||
+                  text.contains("another fingerprint");
     return is_expected && conclude(step, EventType::kFail, text);
   }
   const Document document = document_in(text, Document::State::kIssued, step.path);
@@ -150,7 +146,7 @@ bool read_http(const client::HttpAnswer& answer, Step& step) {
     case 200:
       return read_success(body, step);
     case 404:
-      return step.function == kLookUp && mentions(body, "has no number")
+      return step.function == kLookUp && body.contains("has no number")
                  ? conclude(step, EventType::kOk)
                  : conclude(step, EventType::kFail, kNoSeries);
     case 410:
@@ -219,7 +215,7 @@ bool read_batch_error(std::string_view text, Step& batch, Read read) {
   Step take = take_in(batch, batch.takes.front());
   for (std::size_t at = 0; at < batch.takes.size(); ++at) {
     const BatchTake& each = batch.takes[at];
-    if (!mentions(text, "take " + std::to_string(at + 1) + " ('" + each.path + "')")) continue;
+    if (!text.contains("take " + std::to_string(at + 1) + " ('" + each.path + "')")) continue;
     take = take_in(batch, each);
     batch.path = each.path;
   }
@@ -281,7 +277,7 @@ HttpCall http_request(const Step& step) {
     parameters = {{"period", label_of(step.data)}, {"limit", kPageLimit}};
   }
   for (const auto& [name, value] : parameters) {
-    target += (mentions(target, "?") ? "&" : "?") + name + "=" + component_encoded(value);
+    target += (target.contains("?") ? "&" : "?") + name + "=" + component_encoded(value);
   }
   const bool reads = step.function == kLookUp || step.function == kRegister;
   return {.method = reads ? "GET" : "PUT",

@@ -22,7 +22,7 @@ struct SiteReturn {
   std::int64_t dropped_ns = kNever, end_ns = kNever;
 
   bool is_old(std::int64_t node) const {
-    return (old_site + ",").find("node " + std::to_string(node) + ",") != std::string::npos;
+    return (old_site + ",").contains("node " + std::to_string(node) + ",");
   }
 };
 

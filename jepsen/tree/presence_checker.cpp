@@ -98,8 +98,7 @@ struct Observation {
 
 bool misses(const Step& observation, const std::string& path) {
   if (observation.error == kNoNode) return observation.path == path;
-  return std::ranges::find(observation.names, path.substr(observation.path.size() + 1)) ==
-         observation.names.end();
+  return !std::ranges::contains(observation.names, path.substr(observation.path.size() + 1));
 }
 
 }  // namespace

@@ -68,8 +68,7 @@ bool is_letter_or_digit(char c) {
 bool is_certified_name(std::string_view name) {
   return !name.empty() && name.size() <= kHostBytesMax &&
          std::all_of(name.begin(), name.end(), [](char c) {
-           return is_letter_or_digit(c) ||
-                  std::string_view("-._:").find(c) != std::string_view::npos;
+           return is_letter_or_digit(c) || std::string_view("-._:").contains(c);
          });
 }
 
@@ -82,7 +81,7 @@ const char* mistake_in_pattern(std::string_view name) {
   if (name.starts_with('"') || name.starts_with('\'') || has_typographic_quote(name)) {
     return "write names without quotes, and as in a URL: %20 is a space, %22 a quote";
   }
-  if (name.find(';') != std::string_view::npos) {
+  if (name.contains(';')) {
     return "separate names with commas; write %3B if the semicolon is part of the name";
   }
   return nullptr;
@@ -149,7 +148,7 @@ class File {
 
   Status read_tokens(Word rest) {
     for (bool more = true; more;) {
-      more = rest.text.find(',') != std::string_view::npos;
+      more = rest.text.contains(',');
       const Word token = take(rest, ',');
       if (token.text.starts_with(kCertificate)) {
         if (Status read = read_certified(token); !read) return read;
@@ -213,7 +212,7 @@ class File {
 
   Status read_patterns(Word rest, Patterns& patterns) const {
     for (bool more = true; more;) {
-      more = rest.text.find(',') != std::string_view::npos;
+      more = rest.text.contains(',');
       Word pattern = take(rest, ',');
       if (pattern.text.empty()) {
         return wrong(pattern,
@@ -260,7 +259,7 @@ std::string line_for(const std::string& name, std::string_view token) {
 std::string user_name_error(std::string_view name) {
   if (digest_of(name)) return "this is a token, not a name";
   const bool fits = std::all_of(name.begin(), name.end(), [](char c) {
-    return is_letter_or_digit(c) || std::string_view("-._@").find(c) != std::string_view::npos;
+    return is_letter_or_digit(c) || std::string_view("-._@").contains(c);
   });
   if (fits && !name.empty() && name.size() <= kNameBytesMax) return "";
   return "a name must be 1 to " + std::to_string(kNameBytesMax) +

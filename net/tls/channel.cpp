@@ -204,8 +204,7 @@ int Channel::check_client_hello(SSL* ssl, int* alert, void*) {
   const bool is_caller =
       SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &names,
                                 &size) == 1 &&
-      std::string_view(reinterpret_cast<const char*>(names), size).find(kCallerProtocol) !=
-          std::string_view::npos;
+      std::string_view(reinterpret_cast<const char*>(names), size).contains(kCallerProtocol);
   if (is_caller && channel.callers_ != nullptr) {
     if (!std::exchange(channel.is_caller_, true)) return SSL_CLIENT_HELLO_RETRY;
     SSL_set_SSL_CTX(ssl, channel.callers_->get());

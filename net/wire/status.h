@@ -65,7 +65,7 @@ struct FenceReport {
 
   fence::Stop stop() const { return fence::stop_for(others); }
   bool is_running(std::uint64_t cluster_id) const {
-    return std::ranges::find(running, cluster_id) != running.end();
+    return std::ranges::contains(running, cluster_id);
   }
   bool operator==(const FenceReport&) const = default;
 };

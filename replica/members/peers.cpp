@@ -25,7 +25,7 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   // node is also alone, but has a higher incarnation and expects connections from its old cluster.
   const bool founder = own.members().size() == 1 && self.incarnation == raft::Incarnation(1);
   const std::vector<std::string>& list = own.founders();
-  const bool listed = std::find(list.begin(), list.end(), hello.addresses.peer) != list.end();
+  const bool listed = std::ranges::contains(list, hello.addresses.peer);
   const std::string counts = "cluster " + std::to_string(hello.cluster_id) + " lists node " +
                              std::to_string(self.node.value) + " at this address as a member";
   // If our cluster has never accepted requests, give it up: only the caller's cluster can have

@@ -26,7 +26,7 @@ net::MemberView Report::view_of(const raft::Member& member,
   if (const net::MemberStatus* status = peers_.book().status(member.id)) view.status = *status;
   view.unreachable = context_.transport.unreachable(member.id);
   const auto lists = [&list = context_.options.list](const std::string& address) {
-    return std::find(list.begin(), list.end(), address) != list.end();
+    return std::ranges::contains(list, address);
   };
   view.unlisted = lists(context_.options.addresses.peer) && !lists(view.member.addresses.peer);
   const auto follower = std::find_if(followers.begin(), followers.end(),

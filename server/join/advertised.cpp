@@ -65,7 +65,7 @@ raft::Addresses addresses_for_entry(const NodeOptions& options, raft::Addresses 
 std::vector<std::string> client_hosts(const NodeOptions& options) {
   std::vector<std::string> hosts;
   const auto add = [&](const std::string& host) {
-    if (std::find(hosts.begin(), hosts.end(), host) == hosts.end()) hosts.push_back(host);
+    if (!std::ranges::contains(hosts, host)) hosts.push_back(host);
   };
   for (const auto* own : {&options.advertise_http, &options.advertise_redis}) {
     if (*own || !options.advertise.empty() || options.cluster.empty()) {

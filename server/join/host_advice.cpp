@@ -67,12 +67,12 @@ std::vector<std::string> host_warnings(const std::string& host, const std::strin
                                        const LookUp& addresses_of) {
   std::vector<std::string> warnings;
   const std::string& told = advertise.empty() ? host : advertise;
-  if (told.find('_') != std::string::npos) {
+  if (told.contains('_')) {
     warnings.push_back("the host name " + told +
                        " contains '_', and some HTTP clients do not follow redirects to such "
                        "names: set a different name or an address with --advertise HOST");
   }
-  if (told.find('%') != std::string::npos) {
+  if (told.contains('%')) {
     warnings.push_back("the link-local address " + told +
                        " does not work on other machines: set a different address or a name with "
                        "--advertise HOST");
@@ -80,8 +80,7 @@ std::vector<std::string> host_warnings(const std::string& host, const std::strin
   const std::vector<std::string> addresses = addresses_of(host);
   // Warn only about --host. The name in --advertise is resolved on other machines, so it does not
   // matter what it resolves to here.
-  if (host != kDebianOwnName &&
-      std::find(addresses.begin(), addresses.end(), kDebianOwnName) != addresses.end()) {
+  if (host != kDebianOwnName && std::ranges::contains(addresses, kDebianOwnName)) {
     warnings.push_back("the host name " + host + " resolves to " + kDebianOwnName +
                        " on this machine (see /etc/hosts), an address that other machines cannot "
                        "reach: use --host 0.0.0.0 --advertise " +

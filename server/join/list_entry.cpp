@@ -194,7 +194,7 @@ std::string ListEntry::find_again(const store::Opened& opened,
                                   const std::function<void()>& must_wait) {
   std::string before = replica::stored_member(opened).value_or(raft::Member{}).addresses.peer;
   const std::vector<std::string>& list = options_.cluster;
-  if (!node_.place && std::find(list.begin(), list.end(), before) != list.end()) {
+  if (!node_.place && std::ranges::contains(list, before)) {
     // Try this node's previous address first. It is usually still right, which saves waiting for
     // unresponsive nodes on the list.
     const std::optional<net::Probed> there = probe({before}).front().answer;

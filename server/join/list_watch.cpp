@@ -88,7 +88,7 @@ void ListWatch::find_self(const std::vector<replica::ProbeResult>& results) {
   }
   if (is_found_ && own.empty()) next_search_ = replica_.now();
   is_found_ = !own.empty();
-  if (own.empty() || std::ranges::find(own, addresses.peer) != own.end()) return;
+  if (own.empty() || std::ranges::contains(own, addresses.peer)) return;
   logger::warn("this node's address on the --cluster list is now {}, instead of {}", own.front(),
                addresses.peer);
   replica_.advertise(addresses_for_entry(options_, addresses, own.front()));

@@ -52,7 +52,7 @@ std::string time_of_day(std::uint64_t unix_s) {
 
 std::string rate(double per_second) {
   std::string text = short_number(per_second);
-  for (std::size_t end = text.find('.') == std::string::npos ? text.size() : 0; end > 3; end -= 3) {
+  for (std::size_t end = text.contains('.') ? 0 : text.size(); end > 3; end -= 3) {
     text.insert(end - 3, ",");
   }
   return text;

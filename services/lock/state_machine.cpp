@@ -177,7 +177,7 @@ class Execution {
     Lock& lock = find(release.name);
     const Released released{release.number, hash64(release.owner)};
     if (!holds(lock, release.owner) || lock.holder->number != release.number) {
-      const bool is_repeated = std::ranges::find(lock.releases, released) != lock.releases.end();
+      const bool is_repeated = std::ranges::contains(lock.releases, released);
       return is_repeated ? Verdict::kDone : Verdict::kRefused;
     }
     if (lock.releases.size() == kReleasesKept) lock.releases.erase(lock.releases.begin());

@@ -43,8 +43,7 @@ View Table::view(std::string_view name) const {
 bool Table::holds_or_waits(std::string_view name, std::string_view owner) const {
   const Summary* held = find(name);
   if (held == nullptr) return false;
-  return held->view.owner == owner ||
-         std::ranges::find(held->queue, hash64(owner)) != held->queue.end();
+  return held->view.owner == owner || std::ranges::contains(held->queue, hash64(owner));
 }
 
 Outcome Table::list(const List& list) const {

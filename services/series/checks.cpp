@@ -216,7 +216,7 @@ Status check_reference(std::string_view reference) {
 Status check_period(std::string_view label) {
   if (Status valid = check_segment("the period", label, kPeriodBytesMax); !valid) return valid;
   // "2026 " would be a second period next to "2026", with its own number 1.
-  if (label.find(' ') != std::string_view::npos) return Error{"the period must not have a space"};
+  if (label.contains(' ')) return Error{"the period must not have a space"};
   return check_visible("the period", label);
 }
 

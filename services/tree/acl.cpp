@@ -77,7 +77,7 @@ std::optional<Acl> accept_acl(const Acl& asked, const Identities& client) {
   const auto is_too_long = [&] { return bytes > kAclBytesMax || accepted.size() > kAclEntriesMax; };
   const auto add = [&](const AclEntry& entry) {
     if (is_too_long()) return;
-    if (std::find(accepted.begin(), accepted.end(), entry) != accepted.end()) return;
+    if (std::ranges::contains(accepted, entry)) return;
     bytes += sizeof entry.permissions + entry.who.scheme.size() + entry.who.id.size();
     accepted.push_back(entry);
   };

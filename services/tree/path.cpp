@@ -50,7 +50,7 @@ bool is_valid_path(std::string_view path) {
 bool is_reserved_path(std::string_view path) {
   constexpr std::array<std::string_view, 4> kReserved = {"/", "/zookeeper", "/zookeeper/quota",
                                                          "/zookeeper/config"};
-  return std::find(kReserved.begin(), kReserved.end(), path) != kReserved.end();
+  return std::ranges::contains(kReserved, path);
 }
 
 std::string_view parent_path(std::string_view path) {

@@ -53,8 +53,7 @@ std::string mount_options(const std::string& path) {
 }
 
 bool has_mount_option(const std::string& path, std::string_view option) {
-  return ("," + mount_options(path) + ",").find("," + std::string(option) + ",") !=
-         std::string::npos;
+  return ("," + mount_options(path) + ",").contains("," + std::string(option) + ",");
 }
 
 }  // namespace
@@ -80,7 +79,7 @@ std::optional<std::string> file_system_warning(const std::string& path) {
            "in memory, so the data is lost when the machine stops. Choose a directory on a disk "
            "with --path";
   }
-  if (std::find(kNetwork.begin(), kNetwork.end(), type) != kNetwork.end()) {
+  if (std::ranges::contains(kNetwork, type)) {
     return place +
            "on a network file system, whose server may confirm a flush too early. Every ticket "
            "also has to wait for the network. Choose a local disk with --path";

@@ -14,8 +14,8 @@ TEST_CASE("difference() describes how two lists differ") {
   CHECK(difference(Names{"a"}, Names{"a", "b", "c"}) == "missing: b c");
   CHECK(difference(Names{"a", "b"}, Names{"b"}) == "unexpected: a");
   CHECK(difference(Names{"a"}, Names{"b"}) == "missing: b; unexpected: a");
-  CHECK(difference(Names{"a", "b"}, Names{"b", "a"}).find("order") != std::string::npos);
-  CHECK(difference(Names{"a", "a"}, Names{"a"}).find("repeated") != std::string::npos);
+  CHECK(difference(Names{"a", "b"}, Names{"b", "a"}).contains("order"));
+  CHECK(difference(Names{"a", "a"}, Names{"a"}).contains("repeated"));
 }
 
 }  // namespace

@@ -93,10 +93,10 @@ TEST_CASE("the bench command refuses invalid options and invalid combinations of
       {"-o xml", "--output"},
   };
   for (const auto& [line, expected] : lines) {
-    CHECK(fault(std::string("bench ") + line).find(expected) != std::string::npos);
+    CHECK(fault(std::string("bench ") + line).contains(expected));
   }
-  CHECK(fault("bench --sequence " + std::string(247, 'k')).find("246") != std::string::npos);
-  CHECK(fault("next --clients 2").find("'bench'") != std::string::npos);
+  CHECK(fault("bench --sequence " + std::string(247, 'k')).contains("246"));
+  CHECK(fault("next --clients 2").contains("'bench'"));
 }
 
 }  // namespace

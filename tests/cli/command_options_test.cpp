@@ -76,10 +76,8 @@ TEST_CASE("client commands accept several --peer options, each with one or more 
 TEST_CASE("'status --live' cannot be combined with --output or --check") {
   CHECK_FALSE(parsed<LiveCommand>("status --live").path_typed);
   CHECK(parsed<LiveCommand>("status --live -P p").path_typed);
-  CHECK(fault("status --live -o json").find("--live cannot be combined with --output") !=
-        std::string::npos);
-  CHECK(fault("status --live --check").find("--live cannot be combined with --check") !=
-        std::string::npos);
+  CHECK(fault("status --live -o json").contains("--live cannot be combined with --output"));
+  CHECK(fault("status --live --check").contains("--live cannot be combined with --check"));
 }
 
 TEST_CASE("a sequence name may look like a command or an option") {

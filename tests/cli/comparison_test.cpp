@@ -42,7 +42,7 @@ TEST_CASE("a list's date and fingerprint are compared with the register's, if it
            {"fingerprint", "1.2E+17", "a spreadsheet has changed"},
            {"date,date", "2026-03-31,2026-03-31", "two columns"}}) {
     const std::string report = report_for(columns, cells);
-    CHECK_MESSAGE(report.find(expected) != std::string::npos, report);
+    CHECK_MESSAGE(report.contains(expected), report);
   }
 }
 

@@ -76,7 +76,7 @@ TEST_CASE("config_line() comments out a value if the file format cannot represen
     CAPTURE(value);
     const std::string line = config_line(path, value);
     CHECK(line.starts_with("# path = "));
-    CHECK(line.find('\n') == std::string::npos);
+    CHECK(!line.contains('\n'));
     CHECK(parse_config(line, "f")->empty());
   }
 }

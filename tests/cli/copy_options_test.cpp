@@ -32,14 +32,14 @@ TEST_CASE("the options of copy-tree are parsed, and missing ones get defaults") 
   CHECK(secure.to_tls == tls::CertificateFiles{"too", "", "to"});
   const auto inherited = parse_arguments(split(both), {{"TICKETD_TLS_CA=ca"}, {}});
   CHECK(std::get<CopyTreeCommand>(inherited.value().command).to_tls.ca.empty());
-  CHECK(fault(both + "--from-tls-cert me").find("add --from-tls-ca FILE") != std::string::npos);
-  CHECK(fault("copy-tree --to d:4").find("--from HOST:PORT") != std::string::npos);
-  CHECK(fault(both + "--subtree /zookeeper/x").find("reserved") != std::string::npos);
-  CHECK(fault(both + "--subtree app").find("must be a path") != std::string::npos);
-  CHECK(fault(both + "--delete copied").find("--record FILE") != std::string::npos);
-  CHECK(fault(both + "--delete none").find("copied or all") != std::string::npos);
-  CHECK(fault(both + "--ttl /a").find("--ttl") != std::string::npos);
-  CHECK(fault(both + "--follow --dry-run").find("cannot be combined") != std::string::npos);
+  CHECK(fault(both + "--from-tls-cert me").contains("add --from-tls-ca FILE"));
+  CHECK(fault("copy-tree --to d:4").contains("--from HOST:PORT"));
+  CHECK(fault(both + "--subtree /zookeeper/x").contains("reserved"));
+  CHECK(fault(both + "--subtree app").contains("must be a path"));
+  CHECK(fault(both + "--delete copied").contains("--record FILE"));
+  CHECK(fault(both + "--delete none").contains("copied or all"));
+  CHECK(fault(both + "--ttl /a").contains("--ttl"));
+  CHECK(fault(both + "--follow --dry-run").contains("cannot be combined"));
 }
 
 }  // namespace

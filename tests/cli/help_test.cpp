@@ -38,7 +38,7 @@ TEST_CASE("--help names every command, and fits on one screen") {
   const std::string text = help();
   for (const CommandRow& row : command_rows()) {
     CAPTURE(row.word);
-    CHECK(text.find(std::string("  ") + row.word + "  ") != std::string::npos);
+    CHECK(text.contains(std::string("  ") + row.word + "  "));
   }
   // The last line of the screen is for the prompt.
   CHECK(std::count(text.begin(), text.end(), '\n') <= 23);
@@ -56,10 +56,10 @@ TEST_CASE("--help-all lists every option and every command") {
     std::string name = "--" + std::string(row.name);
     std::replace(name.begin(), name.end(), '_', '-');
     CAPTURE(name);
-    CHECK(help_all().find(name) != std::string::npos);
+    CHECK(help_all().contains(name));
   }
   for (const CommandRow& row : command_rows()) {
-    CHECK(help_all().find(row.text) != std::string::npos);
+    CHECK(help_all().contains(row.text));
   }
 }
 
@@ -70,7 +70,7 @@ TEST_CASE("the help of a command lists only its own options, and refers to --hel
     for (const OptionRow& option : kOptions) {
       const std::string start =
           option.letter != 0 ? std::string("\n  -") + option.letter + ", " : "\n      ";
-      const bool is_listed = text.find(start + spelled(option) + " ") != std::string::npos;
+      const bool is_listed = text.contains(start + spelled(option) + " ");
       const bool is_own =
           option.commands != kEveryCommand && (option.commands & only(row.name)) != 0;
       CHECK(is_listed == is_own);
@@ -118,7 +118,7 @@ TEST_CASE("the help ends the text of an option with its default") {
   for (const OptionRow& row : kOptions) {
     if (row.fallback == nullptr) continue;
     CAPTURE(row.name);
-    CHECK(text.find(std::string(row.text) + " [" + row.fallback + "]\n") != std::string::npos);
+    CHECK(text.contains(std::string(row.text) + " [" + row.fallback + "]\n"));
   }
 }
 

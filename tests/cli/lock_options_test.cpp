@@ -51,7 +51,7 @@ TEST_CASE("lock and unlock refuse invalid arguments, and give advice") {
            {"lock a --wait 1 --no-wait -- b", "cannot be combined"}}) {
     const std::string message = fault(row.first);
     CAPTURE(message);
-    CHECK(message.find(row.second) != std::string::npos);
+    CHECK(message.contains(row.second));
   }
 }
 

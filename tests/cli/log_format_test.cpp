@@ -35,7 +35,7 @@ struct Journal {
 };
 
 TEST_CASE("a log line in text format contains the time, the level and the message") {
-  CHECK(line(Format::kText, "a message").find("15.007") != std::string::npos);
+  CHECK(line(Format::kText, "a message").contains("15.007"));
   CHECK(line(Format::kText, "a message").ends_with(" warning a message\n"));
 }
 

@@ -92,8 +92,8 @@ TEST_CASE("spaces around the commas of a list option are ignored") {
   CHECK(run.node.cluster == List{"a:9000", "b:9000", "c:9000"});
   CHECK(run.node.web_pages == List{"http://a", "https://b"});
   CHECK(run.node.security.peer_names == List{"*.a.example", "b.example"});
-  CHECK(fault_with("--config ticketd.conf", {}, "cluster = a:9000,, b:9000").find("empty entry") !=
-        std::string::npos);
+  CHECK(
+      fault_with("--config ticketd.conf", {}, "cluster = a:9000,, b:9000").contains("empty entry"));
 }
 
 TEST_CASE("each node option can be set on the command line, in the environment or in a file") {
@@ -204,18 +204,18 @@ TEST_CASE("a path with the syntax of a shell or of another file format is refuse
       CAPTURE(each.first);
       const std::string variable = fault_with("", {variable_of(row) + "=" + each.first}, "");
       CHECK(variable.starts_with(variable_of(row)));
-      CHECK(variable.find(each.second) != std::string::npos);
+      CHECK(variable.contains(each.second));
       if (!is_setting(row)) continue;
       const std::string file = fault_with("--config ticketd.conf", {}, name + " = " + each.first);
       CHECK(file.starts_with("ticketd.conf:1: "));
-      CHECK(file.find(each.second) != std::string::npos);
+      CHECK(file.contains(each.second));
     }
-    CHECK(fault_with("next " + spelled(row) + "=~/a", {}, "").find("shell") != std::string::npos);
+    CHECK(fault_with("next " + spelled(row) + "=~/a", {}, "").contains("shell"));
   }
   for (const std::string value : {"/a\r", "/a\n", " /a", "/a ", "/a # b"}) {
     CHECK(fault_with("", {"TICKETD_PATH=" + value}, "").starts_with("TICKETD_PATH: "));
   }
-  CHECK(fault_with("--path ~/a", {}, "").find("move its data") != std::string::npos);
+  CHECK(fault_with("--path ~/a", {}, "").contains("move its data"));
   for (const std::string path : {"./~/a", "/a~", "/a b/c$", "/a;/", "/it's"}) {
     CHECK(run_with("", {"TICKETD_PATH=" + path}, "").node.path == path);
     CHECK(run_with("--config ticketd.conf", {}, "path = " + path).node.path == path);
@@ -237,11 +237,10 @@ TEST_CASE("a list with another syntax is refused with its line and the cause") {
     const std::string file = fault_with(
         "--config ticketd.conf", {}, "cluster = c:1\ncluster = " + each.first + "\ncluster = d:1");
     CHECK(file.starts_with("ticketd.conf:2: "));
-    CHECK(file.find(each.second) != std::string::npos);
-    CHECK(fault_with("", {"TICKETD_CLUSTER=" + each.first}, "").find(each.second) !=
-          std::string::npos);
+    CHECK(file.contains(each.second));
+    CHECK(fault_with("", {"TICKETD_CLUSTER=" + each.first}, "").contains(each.second));
   }
-  CHECK(fault_with("", {"TICKETD_PEER_NAMES=*.a *.b"}, "").find("commas") != std::string::npos);
+  CHECK(fault_with("", {"TICKETD_PEER_NAMES=*.a *.b"}, "").contains("commas"));
   CHECK(run_with("--open-access", {"TICKETD_CLUSTER=a:1,\n b:1\r\n"}, "").node.cluster ==
         std::vector<std::string>{"a:1", "b:1"});
 }
@@ -356,8 +355,7 @@ TEST_CASE("command-line-only options are not accepted from the environment or a 
           "ticketd.conf:2: " + name + " is not allowed in a file; use " + spelled(row) +
               " on the command line");
   }
-  CHECK(fault_with("--config ticketd.conf", {}, "config = a").find("is not allowed in a file") !=
-        std::string::npos);
+  CHECK(fault_with("--config ticketd.conf", {}, "config = a").contains("is not allowed in a file"));
 }
 
 TEST_CASE("unknown variables that start with TICKETD_ are ignored and reported") {
@@ -419,14 +417,11 @@ TEST_CASE("the config command prints a valid configuration file with the source 
   const auto shown = parse_with("config" + line, environment, file);
   REQUIRE(shown.ok());
   const std::string& text = std::get<ConfigCommand>(shown->command).text;
-  CHECK(text.find("\nredis_port = 1                          # command line\n") !=
-        std::string::npos);
-  CHECK(text.find("\nhttp_port = 2                           # TICKETD_HTTP_PORT\n") !=
-        std::string::npos);
-  CHECK(text.find("\nraft_port = 3                           # ticketd.conf:1\n") !=
-        std::string::npos);
-  CHECK(text.find("\nheartbeat = 50                          # default\n") != std::string::npos);
-  CHECK(text.find("\n# pid_file = FILE                       # not set\n") != std::string::npos);
+  CHECK(text.contains("\nredis_port = 1                          # command line\n"));
+  CHECK(text.contains("\nhttp_port = 2                           # TICKETD_HTTP_PORT\n"));
+  CHECK(text.contains("\nraft_port = 3                           # ticketd.conf:1\n"));
+  CHECK(text.contains("\nheartbeat = 50                          # default\n"));
+  CHECK(text.contains("\n# pid_file = FILE                       # not set\n"));
   CHECK(text.ends_with(
       "# ignored in the environment: TICKETD_PORT is set by Kubernetes for a Service\n"));
   const RunCommand again = run_with("--config ticketd.conf", {}, text);

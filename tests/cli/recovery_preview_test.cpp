@@ -10,9 +10,7 @@
 namespace ticketd::cli {
 namespace {
 
-bool mentions(const std::string& text, const std::string& words) {
-  return text.find(words) != std::string::npos;
-}
+bool mentions(const std::string& text, const std::string& words) { return text.contains(words); }
 
 /// Returns an empty string if the plan is possible.
 std::string obstacle_of(const replica::RecoveryPlan& plan) {

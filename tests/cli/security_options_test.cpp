@@ -56,7 +56,7 @@ TEST_CASE("a token is read from a file or the environment, never from the comman
   CHECK(token("next --token-file f --tls-ca c", {}).authorities == "c");
   CHECK(token("next", {"TICKETD_TOKEN=tkt_x", "TICKETD_TLS_CA=c"}).text == "tkt_x");
   CHECK(token("next", {"TICKETD_TOKEN=tkt_x", "TICKETD_TLS_CA=c"}).authorities == "c");
-  CHECK(fault_of("next --token tkt_x").find("--token-file") != std::string::npos);
+  CHECK(fault_of("next --token tkt_x").contains("--token-file"));
   const auto shown = parse_arguments({"config"}, {{"TICKETD_TOKEN=tkt_x"}, {}});
   REQUIRE(shown.ok());
   CHECK(std::get<ConfigCommand>(shown->command).text.find("TOKEN") == std::string::npos);

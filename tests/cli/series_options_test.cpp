@@ -96,7 +96,7 @@ TEST_CASE("each action that the shell completes is in the table of actions") {
   for (std::string word; words >> word;) {
     const std::string usage = fault("series " + word + (word == "list" ? " a b" : ""));
     CAPTURE(usage);
-    REQUIRE(usage.find("wrong number of arguments") != std::string::npos);
+    REQUIRE(usage.contains("wrong number of arguments"));
   }
 }
 
@@ -152,7 +152,7 @@ TEST_CASE("a wrong use of series says what is wrong, and no option is ignored") 
   for (const auto& each : cases) {
     const std::string message = fault("series " + each.first);
     CAPTURE(message);
-    CHECK(message.find(each.second) != std::string::npos);
+    CHECK(message.contains(each.second));
   }
 }
 

@@ -142,7 +142,7 @@ TEST_CASE("every usage error is reported with its cause") {
     const std::string line = bad.line;
     CAPTURE(line);
     CAPTURE(message);
-    CHECK(message.find(bad.message) != std::string::npos);
+    CHECK(message.contains(bad.message));
   }
 }
 

@@ -195,9 +195,9 @@ TEST_CASE("a service appears in the metrics, the status and the status page") {
   status::Page page;
   page.view.node = cluster.at(leader).replica->report().status();
   page.view.parts.push_back(status_part());
-  CHECK(status::status_text(page.view).find("\ncounter  at 42\n") != std::string::npos);
+  CHECK(status::status_text(page.view).contains("\ncounter  at 42\n"));
   CHECK(nlohmann::json::parse(status::status_json(page.view))["counter"]["count"] == 42);
-  CHECK(status::html_of(page).find("<h2>Counter</h2><p>42</p>") != std::string::npos);
+  CHECK(status::html_of(page).contains("<h2>Counter</h2><p>42</p>"));
 }
 
 TEST_CASE("the event loop does not spin if a service's deadline is always in the past") {

@@ -96,7 +96,7 @@ TEST_CASE_FIXTURE(ServerFixture, "monitoring works before the node serves client
   for (const std::string target : {"/seq/a", "/seq", "/openapi.json", "/nowhere"}) {
     const std::string answer = exchange(get(target));
     CHECK(status_of(answer) == "503 Service Unavailable");
-    CHECK(answer.find("waiting to be admitted") != std::string::npos);
+    CHECK(answer.contains("waiting to be admitted"));
   }
   server->start(ticket_routes(service, {}));
 }

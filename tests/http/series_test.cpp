@@ -184,7 +184,7 @@ TEST_CASE("a cell that no spreadsheet changes has no mark") {
        {"INV-2026-00001", "SO-2026-00001", "SO4711", "PM-17", "E-2026-1", "T-1000", "2026-Q1",
         "2026-03-05T10:30:15Z", "12345678-1234-4123-8123-123456789012", "123456789012345", "May",
         "marketing-5", "may be number 2", "true or false", "5 EUR", " ", ""}) {
-    CHECK_MESSAGE(cell_for(text).find('\'') == std::string::npos, text);
+    CHECK_MESSAGE(!cell_for(text).contains('\''), text);
   }
 }
 

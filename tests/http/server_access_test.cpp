@@ -40,11 +40,12 @@ struct GuardedServer : ServerFixture {
 TEST_CASE_FIXTURE(GuardedServer, "a client without a token is asked for one") {
   const std::string answer = ask("POST /seq/orders");
   CHECK(status_of(answer) == "401 Unauthorized");
-  CHECK(answer.find("\r\nWWW-Authenticate: Bearer realm=\"ticketd\"\r\n"
-                    "WWW-Authenticate: Basic realm=\"ticketd\"\r\n") != std::string::npos);
-  CHECK(ask("POST /seq/orders", "Authorization: Bearer x\r\n")
-            .find("\r\nWWW-Authenticate: Bearer realm=\"ticketd\", error=\"invalid_token\"\r\n") !=
-        std::string::npos);
+  CHECK(
+      answer.contains("\r\nWWW-Authenticate: Bearer realm=\"ticketd\"\r\n"
+                      "WWW-Authenticate: Basic realm=\"ticketd\"\r\n"));
+  CHECK(
+      ask("POST /seq/orders", "Authorization: Bearer x\r\n")
+          .contains("\r\nWWW-Authenticate: Bearer realm=\"ticketd\", error=\"invalid_token\"\r\n"));
   CHECK(body_of(answer) ==
         "a token is required to take orders: send it as \"Authorization: Bearer TOKEN\"\n");
   CHECK(status_of(ask("GET /livez")) == "200 OK");
@@ -206,8 +207,8 @@ TEST_CASE_FIXTURE(ServerFixture, "a web page of an allowed site can read every r
   start(options);
   const std::string page = "Sec-Fetch-Site: cross-site\r\nOrigin: https://b\r\n";
   const auto may_read = [](const std::string& answer) {
-    return answer.find("\r\nAccess-Control-Allow-Origin: https://b\r\n") != std::string::npos &&
-           answer.find("\r\nVary: Origin\r\n") != std::string::npos;
+    return answer.contains("\r\nAccess-Control-Allow-Origin: https://b\r\n") &&
+           answer.contains("\r\nVary: Origin\r\n");
   };
   for (const std::string target : {"POST /", "POST /seq/a?count=2", "GET /seq", "GET /livez",
                                    "GET /openapi.json", "PUT /livez", "GET /nothing"}) {
@@ -215,14 +216,13 @@ TEST_CASE_FIXTURE(ServerFixture, "a web page of an allowed site can read every r
     CHECK(may_read(exchange(last_request(target, page))));
     CHECK(exchange(last_request(target, "Origin: http://other\r\n")).find("Access-Control") ==
           std::string::npos);
-    CHECK(exchange(last_request(target)).find("Access-Control") == std::string::npos);
+    CHECK(!exchange(last_request(target)).contains("Access-Control"));
   }
   const std::string too_large = exchange(last_request("PUT /", page + "Content-Length: 2\r\n"));
   CHECK(status_of(too_large) == "413 Content Too Large");
   CHECK(may_read(too_large));
   // Caches must not return a response that was meant for a different origin.
-  CHECK(exchange(last_request("GET /openapi.json")).find("\r\nVary: Origin\r\n") !=
-        std::string::npos);
+  CHECK(exchange(last_request("GET /openapi.json")).contains("\r\nVary: Origin\r\n"));
   // A follower forwards a web page's request, because a redirect would lose the Origin header.
   service.leader = services::LeaderThere{{"", {{"http", "l:1"}}}};
   CHECK(status_of(exchange(last_request("POST /", page))) == "200 OK");
@@ -240,11 +240,11 @@ TEST_CASE_FIXTURE(GuardedServer, "a CORS preflight request needs no token") {
   for (const std::string header :
        {"Origin: http://shop", "Methods: GET, HEAD, POST, PUT, DELETE",
         "Headers: Authorization, Content-Type, Idempotency-Key", "Private-Network: true"}) {
-    CHECK(answer.find("\r\nAccess-Control-Allow-" + header + "\r\n") != std::string::npos);
+    CHECK(answer.contains("\r\nAccess-Control-Allow-" + header + "\r\n"));
   }
   const std::string refused = ask("OPTIONS /seq/orders", asks + "other\r\n");
   CHECK(status_of(refused) == "403 Forbidden");
-  CHECK(refused.find("Access-Control") == std::string::npos);
+  CHECK(!refused.contains("Access-Control"));
 }
 
 }  // namespace ticketd::http

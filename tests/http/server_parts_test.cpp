@@ -71,8 +71,8 @@ TEST_CASE_FIXTURE(PartsFixture, "a body that breaks off has no last chunk, and n
   const auto client = connect();
   client->send(kGetParts + last_request("GET /livez"));
   REQUIRE(until([&] { return client->ended || client->reset; }));
-  CHECK(client->received.find("\r\n0\r\n") == std::string::npos);
-  CHECK(client->received.find("ok") == std::string::npos);
+  CHECK(!client->received.contains("\r\n0\r\n"));
+  CHECK(!client->received.contains("ok"));
 }
 
 TEST_CASE_FIXTURE(PartsFixture, "parts are made only as fast as the client reads them") {

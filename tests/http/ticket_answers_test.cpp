@@ -86,9 +86,9 @@ TEST_CASE("the error for an unknown outcome gives the cause and says how to retr
   CHECK(unknown.status == Status::kGatewayTimeout);
   CHECK_FALSE(unknown.retry);
   CHECK(unknown.body.find('\n') == unknown.body.size() - 1);
-  CHECK(unknown.body.find("outcome unknown") != std::string::npos);
-  CHECK(unknown.body.find("the leader changed") != std::string::npos);
-  CHECK(unknown.body.find("same Idempotency-Key") != std::string::npos);
+  CHECK(unknown.body.contains("outcome unknown"));
+  CHECK(unknown.body.contains("the leader changed"));
+  CHECK(unknown.body.contains("same Idempotency-Key"));
 }
 
 TEST_CASE("tickets in JSON are strings, so that no parser rounds them") {

@@ -83,7 +83,7 @@ void check_bad(Method method, const std::string& target, const std::string& word
   CAPTURE(target);
   CAPTURE(answer);
   CHECK(answer.starts_with("400 "));
-  CHECK(answer.find(word) != std::string::npos);
+  CHECK(answer.contains(word));
   CHECK(answer.find('\n') == answer.size() - 1);
 }
 

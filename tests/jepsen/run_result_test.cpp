@@ -38,7 +38,7 @@ Judgment judged_by(std::string_view name, const std::string& lines) {
   }
   CHECK(result.judgments.size() == 1);
   CHECK(result.good() == judged.problems.empty());
-  CHECK(result.summary.find(judged.name + ": " + name_of(judged.rating)) != std::string::npos);
+  CHECK(result.summary.contains(judged.name + ": " + name_of(judged.rating)));
   return judged;
 }
 
@@ -51,7 +51,7 @@ TEST_CASE("a violation is attributed to the service whose history has it, with i
     const Judgment judged = judged_by(name, exchange_lines(1, function, ":ok, " + first) +
                                                 exchange_lines(9, function, ":ok, " + second));
     CHECK(judged.rating == Rating::kViolated);
-    CHECK(judged.problems.find("(line 5)") != std::string::npos);
+    CHECK(judged.problems.contains("(line 5)"));
   }
 }
 

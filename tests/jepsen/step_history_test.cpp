@@ -72,8 +72,7 @@ TEST_CASE("a malformed history of tree clients is rejected with its line number"
         "{:process 1, :type :info, :f :left, :time 1} more"}) {
     CHECK_MESSAGE(error_in_lines(std::string(line) + "\n").starts_with("file:2: "), line);
   }
-  CHECK(error_in_lines("{:process 1, :type :info, :f :left, :time 5}").find("truncated") !=
-        std::string::npos);
+  CHECK(error_in_lines("{:process 1, :type :info, :f :left, :time 5}").contains("truncated"));
 }
 
 }  // namespace

@@ -115,9 +115,7 @@ class TreeHistory {
   StepHistory history_;
 };
 
-bool has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool has(const std::string& text, const std::string& part) { return text.contains(part); }
 
 // --- Order ---------------------------------------------------------------------------------------
 

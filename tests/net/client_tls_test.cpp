@@ -89,9 +89,7 @@ class NodeThread {
   std::thread thread_;
 };
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, const std::string& part) { return text.contains(part); }
 
 TEST_CASE("a client without the cluster key is refused, and the error says what is missing") {
   const std::string key = tls::new_cluster_key();

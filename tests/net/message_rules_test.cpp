@@ -24,39 +24,33 @@ TEST_CASE("an AppendRequest with impossible values is refused") {
   // The fields are term, prev_log_index, prev_log_term, commit_index and the number of entries,
   // then the term step, type and payload of each entry.
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 0, 0}) == "");
-  CHECK(fault_of(kType, {0, 0, 0, 0, 0}).find("term is 0") != std::string::npos);
-  CHECK(fault_of(kType, {5, 0, 4, 8, 0}).find("prev_log_* is 0") != std::string::npos);
-  CHECK(fault_of(kType, {5, 9, 0, 8, 0}).find("prev_log_* is 0") != std::string::npos);
-  CHECK(fault_of(kType, {5, 9, 6, 8, 0}).find("prev_log_term is above") != std::string::npos);
-  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 2, 0, 0}).find("entry is above") != std::string::npos);
-  CHECK(fault_of(kType, {5, 0, 0, 0, 1, 0, 0, 0}).find("entry is 0") != std::string::npos);
-  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 3, 0}).find("type is 3") != std::string::npos);
-  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 9, 9}).find("log format 9") != std::string::npos);
-  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 1, 0}).find("without members") !=
-        std::string::npos);
+  CHECK(fault_of(kType, {0, 0, 0, 0, 0}).contains("term is 0"));
+  CHECK(fault_of(kType, {5, 0, 4, 8, 0}).contains("prev_log_* is 0"));
+  CHECK(fault_of(kType, {5, 9, 0, 8, 0}).contains("prev_log_* is 0"));
+  CHECK(fault_of(kType, {5, 9, 6, 8, 0}).contains("prev_log_term is above"));
+  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 2, 0, 0}).contains("entry is above"));
+  CHECK(fault_of(kType, {5, 0, 0, 0, 1, 0, 0, 0}).contains("entry is 0"));
+  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 3, 0}).contains("type is 3"));
+  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 9, 9}).contains("log format 9"));
+  CHECK(fault_of(kType, {5, 9, 4, 8, 1, 1, 2, 2, 1, 0}).contains("without members"));
   // The entry count exceeds the number of remaining bytes.
-  CHECK(fault_of(kType, {5, 9, 4, 8, 0x7f, 1, 0, 0}).find("entry_count is 127") !=
-        std::string::npos);
+  CHECK(fault_of(kType, {5, 9, 4, 8, 0x7f, 1, 0, 0}).contains("entry_count is 127"));
   // The entry's term is 2^64 - 1 above the previous term.
   CHECK(fault_of(kType, {5, 9, 4, 8, 1, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1, 0, 0})
-            .find("entry is above") != std::string::npos);
+            .contains("entry is above"));
   // The last index would be 2^62.
   CHECK(fault_of(kType, {5, 255, 255, 255, 255, 255, 255, 255, 255, 63, 4, 8, 1, 1, 0, 0})
-            .find("index is too large") != std::string::npos);
+            .contains("index is too large"));
 }
 
 TEST_CASE("votes, heartbeats and other messages with impossible values are refused") {
-  CHECK(fault_of(FrameType::kVoteRequest, {0, 1, 1, 0, 0}).find("term is 0") != std::string::npos);
-  CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 3, 0, 0}).find("term is above") !=
-        std::string::npos);
-  CHECK(fault_of(FrameType::kVoteRequest, {2, 0, 1, 0, 0}).find("last_log_* is 0") !=
-        std::string::npos);
-  CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 1, 2, 0}).find("pre_vote is 2") !=
-        std::string::npos);
-  CHECK(fault_of(FrameType::kAppendResponse, {2, 0, 9, 9, 3}).find("conflict_term is above") !=
-        std::string::npos);
-  CHECK(fault_of(FrameType::kHeartbeatRequest, {0, 1, 1}).find("term is 0") != std::string::npos);
-  CHECK(fault_of(FrameType::kTimeoutNowRequest, {0, 0}).find("term is 0") != std::string::npos);
+  CHECK(fault_of(FrameType::kVoteRequest, {0, 1, 1, 0, 0}).contains("term is 0"));
+  CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 3, 0, 0}).contains("term is above"));
+  CHECK(fault_of(FrameType::kVoteRequest, {2, 0, 1, 0, 0}).contains("last_log_* is 0"));
+  CHECK(fault_of(FrameType::kVoteRequest, {2, 1, 1, 2, 0}).contains("pre_vote is 2"));
+  CHECK(fault_of(FrameType::kAppendResponse, {2, 0, 9, 9, 3}).contains("conflict_term is above"));
+  CHECK(fault_of(FrameType::kHeartbeatRequest, {0, 1, 1}).contains("term is 0"));
+  CHECK(fault_of(FrameType::kTimeoutNowRequest, {0, 0}).contains("term is 0"));
   // The fields are the message's term, the snapshot's index and term, file_id, total_bytes, offset
   // and data.
   const auto chunk = [](int index, int term, int total, int offset) {
@@ -64,16 +58,15 @@ TEST_CASE("votes, heartbeats and other messages with impossible values are refus
                     {5, index, term, 0, 0, 0, 0, 0, 0, 0, 0, total, offset, 2, 'a', 'b'});
   };
   CHECK(chunk(9, 5, 10, 8) == "");
-  CHECK(chunk(0, 5, 10, 8).find("is 0") != std::string::npos);
-  CHECK(chunk(9, 0, 10, 8).find("is 0") != std::string::npos);
-  CHECK(chunk(9, 6, 10, 8).find("term is above") != std::string::npos);
-  CHECK(chunk(9, 5, 10, 9).find("beyond total_bytes") != std::string::npos);
-  CHECK(chunk(9, 5, 10, 11).find("beyond total_bytes") != std::string::npos);
-  CHECK(fault_of(FrameType::kRequest, {1, 0}).find("kind is 0") != std::string::npos);
-  CHECK(fault_of(FrameType::kRequest, {1, 99}).find("kind is 99") != std::string::npos);
-  CHECK(fault_of(FrameType::kResponse, {1, 99}).find("kind is 99") != std::string::npos);
-  CHECK(fault_of(FrameType::kResponse, {1, 7, 13, 0, 0, 0}).find("code is 13") !=
-        std::string::npos);
+  CHECK(chunk(0, 5, 10, 8).contains("is 0"));
+  CHECK(chunk(9, 0, 10, 8).contains("is 0"));
+  CHECK(chunk(9, 6, 10, 8).contains("term is above"));
+  CHECK(chunk(9, 5, 10, 9).contains("beyond total_bytes"));
+  CHECK(chunk(9, 5, 10, 11).contains("beyond total_bytes"));
+  CHECK(fault_of(FrameType::kRequest, {1, 0}).contains("kind is 0"));
+  CHECK(fault_of(FrameType::kRequest, {1, 99}).contains("kind is 99"));
+  CHECK(fault_of(FrameType::kResponse, {1, 99}).contains("kind is 99"));
+  CHECK(fault_of(FrameType::kResponse, {1, 7, 13, 0, 0, 0}).contains("code is 13"));
 }
 
 TEST_CASE("a received term or index is refused if it is too large to be incremented safely") {
@@ -84,8 +77,7 @@ TEST_CASE("a received term or index is refused if it is too large to be incremen
                         payload_of(raft::Message(raft::HeartbeatResponse{raft::Term(number), 9}))));
   };
   CHECK(taken(kReadNumberEnd - 1).empty());
-  CHECK(taken(kReadNumberEnd).find("term is 4611686018427387904, which is not in [0, ") !=
-        std::string::npos);
+  CHECK(taken(kReadNumberEnd).contains("term is 4611686018427387904, which is not in [0, "));
   CHECK(!taken(kNumberEnd - 1).empty());
 }
 
@@ -95,7 +87,7 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
     CAPTURE(why);
     const Status status = check(call);
     REQUIRE(!status);
-    CHECK(status.error().message.find(why) != std::string::npos);
+    CHECK(status.error().message.contains(why));
   };
   const std::string longest(ticket::kMaxKeyBytes, '~');
   CHECK(check(ChangeCall{Kind::kTake, "", 1, "", 0}).ok());
@@ -128,13 +120,13 @@ TEST_CASE("an invalid change is refused by both the sender and the receiver") {
   };
   CHECK(change({1, 0, 1, 0, 0, 0, 0}).empty());
   CHECK(change({1, 0, 1, 0, 1, 7, 0, 0}).empty());
-  CHECK(change({2, 0, 1, 0, 1, 7, 0, 0}).find("only a take") != std::string::npos);
-  CHECK(change({0, 0, 1, 0, 0, 0, 0}).find("change is 0") != std::string::npos);
-  CHECK(change({10, 0, 1, 0, 0, 0, 0}).find("change is 10") != std::string::npos);
-  CHECK(change({1, 0, 0, 0, 0, 0, 0}).find("value is not in") != std::string::npos);
-  CHECK(change({1, 0, 1, 1, 127, 0, 0, 0}).find("key is not visible") != std::string::npos);
-  CHECK(change({3, 0, 0, 0, 0, 0, 0}).find("unnamed sequence") != std::string::npos);
-  CHECK(change({3, 1, 'a', 1, 0, 0, 0, 0}).find("a value or a key") != std::string::npos);
+  CHECK(change({2, 0, 1, 0, 1, 7, 0, 0}).contains("only a take"));
+  CHECK(change({0, 0, 1, 0, 0, 0, 0}).contains("change is 0"));
+  CHECK(change({10, 0, 1, 0, 0, 0, 0}).contains("change is 10"));
+  CHECK(change({1, 0, 0, 0, 0, 0, 0}).contains("value is not in"));
+  CHECK(change({1, 0, 1, 1, 127, 0, 0, 0}).contains("key is not visible"));
+  CHECK(change({3, 0, 0, 0, 0, 0, 0}).contains("unnamed sequence"));
+  CHECK(change({3, 1, 'a', 1, 0, 0, 0, 0}).contains("a value or a key"));
 }
 
 TEST_CASE("a ForwardCall is refused if its requests are invalid or exceed one log entry") {
@@ -192,12 +184,12 @@ TEST_CASE("an invalid query is refused by both the sender and the receiver") {
     return fault(decode(FrameType::kRequest, payload));
   };
   CHECK(query({1, 0, 1, 1, 1, 'a'}).empty());
-  CHECK(query({2, 0, 1, 0}).find("stale is 2") != std::string::npos);
-  CHECK(query({1, 0, 3, 0}).find("query is 3") != std::string::npos);
-  CHECK(query({1, 0, 1, 2, 0}).find("sequence_count is 2") != std::string::npos);
+  CHECK(query({2, 0, 1, 0}).contains("stale is 2"));
+  CHECK(query({1, 0, 3, 0}).contains("query is 3"));
+  CHECK(query({1, 0, 1, 2, 0}).contains("sequence_count is 2"));
   CHECK(query({1, 0, 2, 0, 0, 1}).empty());
-  CHECK(query({1, 0, 2, 0, 0, 0}).find("limit is 0") != std::string::npos);
-  CHECK(query({1, 0, 2, 0, 0, 0xe9, 7}).find("limit is 1001") != std::string::npos);
+  CHECK(query({1, 0, 2, 0, 0, 0}).contains("limit is 0"));
+  CHECK(query({1, 0, 2, 0, 0, 0xe9, 7}).contains("limit is 1001"));
 }
 
 TEST_CASE("an overlong name is refused, but an overlong error message is truncated") {

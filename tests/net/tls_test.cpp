@@ -77,9 +77,9 @@ TEST_CASE("members cannot connect if one has no TLS and the other requires it") 
   REQUIRE(run_until(nodes.loop, [&] {
     return !fault(nodes.a, nodes.b).empty() && !fault(nodes.b, nodes.a).empty();
   }));
-  CHECK(fault(nodes.a, nodes.b).find("requires TLS with the cluster key") != std::string::npos);
-  CHECK(fault(nodes.a, nodes.b).find("--cluster-key") != std::string::npos);
-  CHECK(fault(nodes.b, nodes.a).find("this port speaks plain text") != std::string::npos);
+  CHECK(fault(nodes.a, nodes.b).contains("requires TLS with the cluster key"));
+  CHECK(fault(nodes.a, nodes.b).contains("--cluster-key"));
+  CHECK(fault(nodes.b, nodes.a).contains("this port speaks plain text"));
   CHECK(nodes.a.ready(0));
   CHECK(nodes.b.ready(0));
 }
@@ -91,8 +91,8 @@ TEST_CASE("a member with a different cluster key is refused, and the error names
   REQUIRE(run_until(nodes.loop,
                     [&] { return !nodes.a.transport().unreachable(nodes.b.id()).empty(); }));
   const std::string reason = nodes.a.transport().unreachable(nodes.b.id());
-  CHECK(reason.find(ours.outgoing_protection()) != std::string::npos);
-  CHECK(reason.find(theirs.outgoing_protection()) != std::string::npos);
+  CHECK(reason.contains(ours.outgoing_protection()));
+  CHECK(reason.contains(theirs.outgoing_protection()));
   CHECK(nodes.b.hellos.empty());
 }
 
@@ -170,8 +170,8 @@ TEST_CASE("a member's certificate must match its host and be allowed by --peer-n
     return !wrong_host.a.refusals.empty() &&
            !wrong_host.b.transport().unreachable(wrong_host.a.id()).empty();
   }));
-  CHECK(wrong_host.a.refusals[0].message.find(
-            "is for client.example, but the member's address is 127.0.0.1") != std::string::npos);
+  CHECK(wrong_host.a.refusals[0].message.contains(
+      "is for client.example, but the member's address is 127.0.0.1"));
   CHECK(wrong_host.b.transport().unreachable(wrong_host.a.id()) ==
         "the peer's certificate is for client.example, not for 127.0.0.1");
   CHECK(wrong_host.b.hellos.empty());

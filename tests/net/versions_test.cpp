@@ -256,9 +256,8 @@ TEST_CASE("if a member hangs up on the Hello, the reason names the release to go
   a.transport().set_peers({{member(2), address_of(listener.port())}});
   CHECK(hang_up_on_hello(loop, listener) == kProtocolVersion);
   CHECK(hang_up_on_hello(loop, listener) == kPreviousProtocolVersion);
-  CHECK(run_until(loop, [&] {
-    return a.transport().unreachable(member(2)).find(kUpgradeAdvice) != std::string::npos;
-  }));
+  CHECK(run_until(loop,
+                  [&] { return a.transport().unreachable(member(2)).contains(kUpgradeAdvice); }));
 }
 
 TEST_CASE("a member that has once sent a Welcome is not suspected of being older") {
@@ -271,7 +270,7 @@ TEST_CASE("a member that has once sent a Welcome is not suspected of being older
   for (int i = 0; i < 3; ++i) hang_up_on_hello(loop, listener);
   const std::string reason = a.transport().unreachable(member(2));
   CHECK(!reason.empty());
-  CHECK(reason.find(kUpgradeAdvice) == std::string::npos);
+  CHECK(!reason.contains(kUpgradeAdvice));
 }
 
 TEST_CASE("a command survives dropped handshakes, and names the release if all are dropped") {
@@ -286,7 +285,7 @@ TEST_CASE("a command survives dropped handshakes, and names the release if all a
     if (dropped < 4) listener.welcome(loop, kWelcome)->close();
     const std::string reason = called.get().reply.error().message;
     CHECK(reason.starts_with("no reply") == (dropped < 4));
-    CHECK((reason.find(kUpgradeAdvice) != std::string::npos) == (dropped == 4));
+    CHECK((reason.contains(kUpgradeAdvice)) == (dropped == 4));
   }
 }
 

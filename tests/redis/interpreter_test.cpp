@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(Sandbox, "a script leaves nothing behind for the next one") {
   for (const char* source : {"x = 1", "type = nil", "KEYS = {}", "redis.call = 1", "math.x = 1",
                              "string.sub = nil", "table.insert(table, 1)"}) {
     CAPTURE(source);
-    CHECK(run(source).find("scripts cannot set ") != std::string::npos);
+    CHECK(run(source).contains("scripts cannot set "));
   }
   CHECK(run("KEYS.x = 1 ARGV[1] = nil return KEYS.x") == ":1\r\n");
   CHECK(run("return {KEYS.x == nil, #ARGV[1]}") == "*2\r\n:1\r\n:3\r\n");
@@ -225,8 +225,7 @@ TEST_CASE_FIXTURE(Sandbox, "the garbage of earlier scripts does not count toward
 TEST_CASE_FIXTURE(Sandbox, "the sizes of a script and of its reply are limited") {
   CHECK(run(std::string(8192, ' ')) == kNil);
   CHECK(run(std::string(8193, ' ')) == "ERR the script has 8193 bytes: the limit is 8192");
-  CHECK(run("return " + std::string(4000, '(')).find("too many syntax levels") !=
-        std::string::npos);
+  CHECK(run("return " + std::string(4000, '(')).contains("too many syntax levels"));
   CHECK(run("return {{{{{{{{}}}}}}}}").ends_with("*0\r\n"));
   CHECK(run("local t = {} t[1] = t return t").ends_with("nested arrays (limit: 8)"));
   CHECK(run("local t = 1 for i = 1, 8 do t = {t, t, t, t, t, t, t, t, t} end return t") ==

@@ -65,14 +65,14 @@ TEST_CASE_FIXTURE(GuardedServer, "a client without any permission cannot list th
                  "CONFIG GET *\r\n") == "+PONG\r\n" + repeated(needs_token("use this node"), 9));
   CHECK(exchange(auth + "CLUSTER SLOTS\r\n").starts_with("+OK\r\n*1\r\n"));
   // The client libraries ioredis and lettuce send the following commands before they take a ticket.
-  CHECK(exchange(auth + "CLUSTER INFO\r\n").find("cluster_state:ok") != std::string::npos);
-  CHECK(exchange(auth + "CLUSTER NODES\r\n").find("myself,master") != std::string::npos);
-  CHECK(exchange("INFO\r\n").find("cluster_enabled:1") != std::string::npos);
+  CHECK(exchange(auth + "CLUSTER INFO\r\n").contains("cluster_state:ok"));
+  CHECK(exchange(auth + "CLUSTER NODES\r\n").contains("myself,master"));
+  CHECK(exchange("INFO\r\n").contains("cluster_enabled:1"));
   CHECK(exchange("INFO\r\n").find("raft_term") == std::string::npos);
   CHECK(exchange("CLUSTER MYID\r\nCLIENT LIST\r\n") ==
         repeated(needs_token("observe this node"), 2));
   install("observe");
-  CHECK(exchange(auth + "INFO\r\n").find("raft_term") != std::string::npos);
+  CHECK(exchange(auth + "INFO\r\n").contains("raft_term"));
 }
 
 TEST_CASE_FIXTURE(

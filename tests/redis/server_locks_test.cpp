@@ -360,10 +360,9 @@ TEST_CASE_FIXTURE(LockServer, "GETSET with a new token makes a new holder, with 
 
 TEST_CASE_FIXTURE(LockServer, "a transaction with a lock command that fails changes nothing") {
   CHECK(exchange("SET a ann\r\nMULTI\r\nSET b bob\r\nSET a bob\r\nEXEC\r\n")
-            .find("-EXECABORT Transaction discarded because of: ERR the lock a is held") !=
-        std::string::npos);
+            .contains("-EXECABORT Transaction discarded because of: ERR the lock a is held"));
   CHECK(exchange("MULTI\r\n" + repeated("DEL a b\r\n", 501) + "EXEC\r\n")
-            .find("(limit: 1000)\r\n-EXECABORT") != std::string::npos);
+            .contains("(limit: 1000)\r\n-EXECABORT"));
   CHECK(exchange("WATCH a\r\nMULTI\r\nTICKET\r\n").ends_with("send them separately\r\n"));
   CHECK(locks.table.held() == 1);
 }
@@ -414,11 +413,10 @@ TEST_CASE_FIXTURE(LockServer, "EXEC does nothing if the client has seen a watche
 }
 
 TEST_CASE_FIXTURE(LockServer, "COMMAND reports the keys of a script, which cluster clients need") {
-  CHECK(exchange("COMMAND INFO EVAL\r\n").find("+movablekeys\r\n:0\r\n:0\r\n:0\r\n") !=
-        std::string::npos);
+  CHECK(exchange("COMMAND INFO EVAL\r\n").contains("+movablekeys\r\n:0\r\n:0\r\n:0\r\n"));
   CHECK(exchange("COMMAND GETKEYS EVALSHA x 2 a b c\r\n") == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
   CHECK(exchange("COMMAND GETKEYS MSET a 1 b 2\r\n") == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
-  CHECK(exchange("COMMAND INFO MSET\r\n").find(":1\r\n:-1\r\n:2\r\n") != std::string::npos);
+  CHECK(exchange("COMMAND INFO MSET\r\n").contains(":1\r\n:-1\r\n:2\r\n"));
   CHECK(exchange("COMMAND GETKEYS EVAL x 2 a\r\n") == "-ERR The command has no key arguments\r\n");
 }
 

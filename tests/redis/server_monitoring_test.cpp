@@ -71,14 +71,15 @@ TEST_CASE_FIXTURE(ServerFixture, "CLIENT LIST has a line for each connection") {
   other->send("HELLO 3 SETNAME me\r\nCLIENT SETINFO LIB-NAME x\r\nMULTI\r\n");
   REQUIRE(other->wait_for("+OK\r\n+OK\r\n"));
   const std::string list = exchange("CLIENT LIST\r\n");
-  CHECK(list.find("id=1 addr=127.0.0.1:") != std::string::npos);
-  CHECK(list.find(" name=me age=0 idle=0 flags=x db=0 user=default resp=3 lib-name=x lib-ver=\n"
-                  "id=2 addr=127.0.0.1:") != std::string::npos);
+  CHECK(list.contains("id=1 addr=127.0.0.1:"));
+  CHECK(
+      list.contains(" name=me age=0 idle=0 flags=x db=0 user=default resp=3 lib-name=x lib-ver=\n"
+                    "id=2 addr=127.0.0.1:"));
   CHECK(list.ends_with(
       " name= age=0 idle=0 flags=N db=0 user=default resp=2 lib-name= lib-ver=\n\r\n"));
   const std::string own = exchange("CLIENT INFO\r\n");
-  CHECK(own.find("id=3 ") != std::string::npos);
-  CHECK(own.find("id=1 ") == std::string::npos);
+  CHECK(own.contains("id=3 "));
+  CHECK(!own.contains("id=1 "));
 }
 
 TEST_CASE_FIXTURE(ServerFixture,

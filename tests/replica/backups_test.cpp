@@ -165,7 +165,7 @@ TEST_CASE("a backup is refused while the disk is full, even if it was already st
   CHECK(std::holds_alternative<net::BackupReply>(answer));
   cluster.at(1).disk->space_report().full = true;
   backups.answer(call, keep);
-  CHECK(error_of(answer).find("is full") != std::string::npos);
+  CHECK(error_of(answer).contains("is full"));
 }
 
 TEST_CASE("a backup is refused if the member lags behind, or no longer has the snapshot") {

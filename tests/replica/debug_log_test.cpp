@@ -44,7 +44,7 @@ struct Debugged : Three {
     std::istringstream lines(log.str());
     std::size_t count = 0;
     for (std::string line; std::getline(lines, line);) {
-      if (line.find(words) != std::string::npos) ++count;
+      if (line.contains(words)) ++count;
     }
     return count;
   }

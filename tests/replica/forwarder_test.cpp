@@ -178,8 +178,7 @@ TEST_CASE("a refusal of a repeated request with a key does not deny its first at
   REQUIRE(cluster.world.run_until([&] { return !cluster.at(former).replica->leads(); }));
   cluster.network.lost_replies = 0;
   cluster.wait();
-  CHECK(std::get<services::Unknown>(cluster.answers.at(0)).message.find("highest") !=
-        std::string::npos);
+  CHECK(std::get<services::Unknown>(cluster.answers.at(0)).message.contains("highest"));
 }
 
 TEST_CASE("a request with a key whose reply was lost gets that reply from the same leader") {

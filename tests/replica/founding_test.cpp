@@ -124,8 +124,7 @@ TEST_CASE("a node waits if one address on its --cluster list leads to several no
   CHECK(text_of(decide(node, {kMe})) == "found as 1");
   CHECK(text_of(decide(node, {among_several(kMe)})) ==
         "wait for a --cluster list that names each node: tickets:1" + shared + advice);
-  CHECK(decide(node, {among_several(open_cluster(7))}).reason.find("names each node") !=
-        std::string::npos);
+  CHECK(decide(node, {among_several(open_cluster(7))}).reason.contains("names each node"));
   node.self.founders = kList;
   const std::string waits = "wait for a --cluster list that names each node: a:1" + shared + advice;
   CHECK(text_of(decide(node, {among_several(kMe), kEmptyNode, kEmptyNode})) == waits);

@@ -143,7 +143,7 @@ TEST_CASE("`keep` activates log format 11 with a majority, and fails without one
   REQUIRE(sites.stop_of(Sites::kOld) == fence::Stop::kEverything);
   const Result<KeepPlan> refused = KeepRun(sites, Sites::kOld, leader, {}).wait();
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().message.find("upgrade a majority") != std::string::npos);
+  CHECK(refused.error().message.contains("upgrade a majority"));
   CHECK(sites.at(leader).replica->log_format() == kPreviousFormat);
   CHECK(sites.stop_of(copy) == fence::Stop::kNothing);
 

@@ -256,7 +256,7 @@ TEST_CASE("the number of waiting queries is limited, even while disk reads hang"
   ticket::Api& tickets = *cluster.at(1).tickets;
   std::size_t refused = 0, expired = 0;
   const auto note = [&](const ticket::QueryAnswer& answer) {
-    const bool full = std::get<Refusal>(answer).message.find("too many") != std::string::npos;
+    const bool full = std::get<Refusal>(answer).message.contains("too many");
     ++(full ? refused : expired);
   };
   for (int round = 1; round <= 2; ++round) {

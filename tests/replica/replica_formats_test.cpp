@@ -51,9 +51,7 @@ struct MixedReleases : Three {
   }
 };
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, const std::string& part) { return text.contains(part); }
 
 TEST_CASE("a new cluster has its log format before its first entry is committed") {
   for (const ticket::Kind kind : {ticket::Kind::kCreate, ticket::Kind::kIncrement}) {

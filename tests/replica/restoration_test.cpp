@@ -188,7 +188,7 @@ TEST_CASE("an interrupted restore leaves no usable node, and can be repeated") {
     store::testing::TestLoop loop;
     const auto opened = store::testing::open_disk(options, loop);
     REQUIRE_FALSE(opened.ok());
-    CHECK(opened.error().message.find("run `ticketd restore` again") != std::string::npos);
+    CHECK(opened.error().message.contains("run `ticketd restore` again"));
     CHECK(restore_into(options, snapshot, plan_of(snapshot, 1'000)).ok());
     CHECK(TestReplica(options).opened().identity->node == raft::NodeId(7));
   }

@@ -18,9 +18,7 @@ store::SpaceReport report(std::uint64_t map, std::uint64_t used, std::uint64_t f
   return space;
 }
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, const std::string& part) { return text.contains(part); }
 
 }  // namespace
 

@@ -52,11 +52,11 @@ TEST_CASE("a node must advertise a reachable host for every enabled protocol") {
     options.host = any;
     CHECK(fault(options).starts_with("peers cannot reach " + options.host));
     options.advertise_peer = Address{"h", 1};
-    CHECK(fault(options).find("--advertise-http") != std::string::npos);
+    CHECK(fault(options).contains("--advertise-http"));
     options.advertise_http = Address{"h", 0};
     CHECK(fault(options).empty());
     options.redis_port = 7000;
-    CHECK(fault(options).find("--advertise-redis") != std::string::npos);
+    CHECK(fault(options).contains("--advertise-redis"));
     options.advertise = "h";
     CHECK(fault(options).empty());
   }

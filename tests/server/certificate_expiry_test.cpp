@@ -49,8 +49,7 @@ TEST_CASE("authorities that expire before the certificate are reported in its pl
   const tls::CertificateFacts own{{"a.example"}, "", begins, ends, "a.pem"};
   for (const days later : {days(-1), days(1)}) {
     expiry.set("clients", own, {.file = "ca.pem", .ends = ends + later});
-    CHECK(expiry.reminders(ends).at(0).find(later < days(0) ? " ca.pem " : " a.pem ") !=
-          std::string::npos);
+    CHECK(expiry.reminders(ends).at(0).contains(later < days(0) ? " ca.pem " : " a.pem "));
     CHECK(expiry.is_any_premature(begins - days(1)));
     CHECK_FALSE(expiry.is_any_premature(begins));
   }

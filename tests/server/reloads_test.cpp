@@ -143,8 +143,8 @@ TEST_CASE("each explicit reload reports its error, even if the previous one fail
     CHECK(eventually([&] { return loads == 2; }));
   }
   spdlog::set_default_logger(before);
-  CHECK(log.str().find("files: no permission;") != std::string::npos);
-  CHECK(log.str().find("files: no key;") != std::string::npos);
+  CHECK(log.str().contains("files: no permission;"));
+  CHECK(log.str().contains("files: no key;"));
 }
 
 TEST_CASE("a changed symlink in the path of a file is detected") {

@@ -53,7 +53,7 @@ TEST_CASE("members and clients cannot use two CAs if one CA has signed the other
     const std::string fault =
         error_of(authorities.set_clients(tls::read_authorities(clients.file())));
     CHECK(fault.starts_with("the authority /CN=Tickets CA"));
-    CHECK(fault.find("signed by an authority in ") != std::string::npos);
+    CHECK(fault.contains("signed by an authority in "));
   }
 }
 

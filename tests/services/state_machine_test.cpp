@@ -68,8 +68,7 @@ TEST_CASE_FIXTURE(
   position.counters[0] = 2;
   CHECK(machines.match(census, position).error().message == "another number of records");
   position.counters = {1, 4, 0, 0};
-  CHECK(machines.match(census, position).error().message.find("do not match their digest") !=
-        std::string::npos);
+  CHECK(machines.match(census, position).error().message.contains("do not match their digest"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "the summary of the replicated state includes every service") {

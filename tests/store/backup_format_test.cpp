@@ -112,13 +112,12 @@ TEST_CASE("the error for an unreadable backup says what to do") {
   };
   std::string newer = encode(kPreface);
   newer[8] = 2;
-  CHECK(error_of(newer).find(
-            "has format 2, but this ticketd only reads formats up to 1: use the newer ticketd") !=
-        std::string::npos);
+  CHECK(error_of(newer).contains(
+      "has format 2, but this ticketd only reads formats up to 1: use the newer ticketd"));
   for (const std::string& other : {std::string(), std::string("tk"), std::string(100, 'x')}) {
-    CHECK(error_of(other).find("is not a ticketd backup") != std::string::npos);
+    CHECK(error_of(other).contains("is not a ticketd backup"));
   }
-  CHECK(error_of(encode(kPreface).substr(0, 30)).find("Use another backup") != std::string::npos);
+  CHECK(error_of(encode(kPreface).substr(0, 30)).contains("Use another backup"));
 }
 
 }  // namespace ticketd::store::testing

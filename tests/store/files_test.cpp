@@ -33,8 +33,8 @@ TEST_CASE("a node exits with an error if its journal or database has been delete
       }
     });
     CHECK(ended.code == kFatalExit);
-    CHECK(ended.said.find(name) != std::string::npos);
-    CHECK(ended.said.find("was deleted while the node was running") != std::string::npos);
+    CHECK(ended.said.contains(name));
+    CHECK(ended.said.contains("was deleted while the node was running"));
   }
 }
 
@@ -48,8 +48,7 @@ TEST_CASE("a node exits with an error if its database is truncated while it runs
     for (const std::string name : {"b", "c"}) replica.prefetch(std::vector{"s" + name});
   });
   CHECK(ended.code == kFatalExit);
-  CHECK(ended.said.find("cannot read a page of " + directory.path() + "/data.mdb") !=
-        std::string::npos);
+  CHECK(ended.said.contains("cannot read a page of " + directory.path() + "/data.mdb"));
 }
 
 TEST_CASE("a write to a full disk waits for space until the node shuts down") {
@@ -70,7 +69,7 @@ TEST_CASE("a write to a full disk waits for space until the node shuts down") {
 TEST_CASE("file_system_warning() reports a directory that is in memory") {
   const auto warning = file_system_warning("/dev/shm");
   REQUIRE(warning);
-  CHECK(warning->find("/dev/shm is in memory") != std::string::npos);
+  CHECK(warning->contains("/dev/shm is in memory"));
   CHECK_FALSE(file_system_warning("/proc"));
   CHECK_FALSE(file_system_warning("/no/such/directory"));
 }

@@ -47,7 +47,7 @@ class OrdinaryUser {
 
 bool is_refused(const std::string& path, const std::string& reason) {
   const Status access = check_access(path);
-  return !access && access.error().message.find(reason) != std::string::npos;
+  return !access && access.error().message.contains(reason);
 }
 
 }  // namespace

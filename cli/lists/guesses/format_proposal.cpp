@@ -137,11 +137,11 @@ std::optional<std::size_t> column_of_numbers(const SampleRows& rows, const ListC
                                              const ListOptions& options) {
   using enum ListProfile::Fit;
   const ListProfile::NumberTest by_title = [](std::string_view cell) {
-    const bool is_word = cell.find(' ') == std::string_view::npos;
+    const bool is_word = !cell.contains(' ');
     return is_digits(cell) || (is_word && !read_date(cell)) ? kDigits : kNone;
   };
   const ListProfile::NumberTest by_prefix = [](std::string_view cell) {
-    const bool is_word = cell.find(' ') == std::string_view::npos;
+    const bool is_word = !cell.contains(' ');
     return is_word && cell.front() >= 'A' && cell.front() <= 'Z' ? kFormat : kNone;
   };
   for (const ListProfile::NumberTest& fit : {by_title, by_prefix}) {

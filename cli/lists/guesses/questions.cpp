@@ -35,7 +35,7 @@ bool is_known_as_issued(const std::string& state, const ListOptions& options) {
     return (count(kNoWords, said) > 0 && count(kYesWords, named) > 0) ||
            (count(kYesWords, said) > 0 && count(kNoWords, named) > 0);
   };
-  return kIssuedStates.find('|' + said + '|') != std::string_view::npos ||
+  return kIssuedStates.contains('|' + said + '|') ||
          std::ranges::any_of(options.void_words, is_opposite);
 }
 

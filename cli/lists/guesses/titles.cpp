@@ -22,7 +22,7 @@ std::string words_of_title(std::string_view title) {
 bool has_stem(std::string_view words, std::string_view stems) {
   while (!stems.empty()) {
     const std::string_view stem = stems.substr(0, stems.find('|'));
-    if (words.find(stem) != std::string_view::npos) return true;
+    if (words.contains(stem)) return true;
     stems.remove_prefix(std::min(stem.size() + 1, stems.size()));
   }
   return false;

@@ -119,7 +119,7 @@ bool is_draft(const ListRow& row, const LineContext& context) {
 /// has ids in its first column.
 bool is_joined_pair(const ListRow& row, const LineContext& context) {
   const std::string_view id = content_of(row.reference);
-  return !context.is_above_own_header && has_digit(id) && id.find(' ') == std::string_view::npos &&
+  return !context.is_above_own_header && has_digit(id) && !id.contains(' ') &&
          !(context.follows_title && is_digits(id) && is_digits(content_of(row.number)));
 }
 

@@ -59,7 +59,7 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
   // Many lines of an export have no number. This spares them the search.
   const auto named = options.titles.find(ColumnRole::kNumber);
   const std::string title = named == options.titles.end() ? "number" : in_lower_case(named->second);
-  if (in_lower_case(line).find(title.substr(0, title.find_first_of("#'\""))) == std::string::npos)
+  if (!in_lower_case(line).contains(title.substr(0, title.find_first_of("#'\""))))
     return std::nullopt;
   for (const std::string_view separator : kListSeparators) {
     // The titles of an export may contain our words, between spaces.

@@ -49,7 +49,7 @@ std::string_view take_date_word(std::string_view& text) {
 }
 
 bool abbreviates(const std::string& word, std::string_view names) {
-  return word.size() >= 3 && names.find(' ' + word) != std::string_view::npos;
+  return word.size() >= 3 && names.contains(' ' + word);
 }
 
 std::optional<DatePart> take_date_part(std::string_view& text) {

@@ -47,7 +47,7 @@ std::size_t lines_split_by(std::string_view separator, std::string_view table) {
     ++sampled;
     const auto cells = cells_of(line.substr(0, line.find_last_not_of(" \t") + 1), separator);
     // In a list with tabs, an unclosed quote may be part of a key, so count that line too.
-    const bool has_tab = line.find('\t') != std::string_view::npos;
+    const bool has_tab = line.contains('\t');
     if (cells ? cells->size() > 1 : has_tab && separator == "\t") ++count;
   }
   return count;
@@ -94,7 +94,7 @@ std::string_view separator_of(std::string_view table) {
 
 bool is_decoration(std::string_view line) {
   line = without_padding(line);
-  if (has_digit(line) && line.find('\t') != std::string_view::npos) return false;
+  if (has_digit(line) && line.contains('\t')) return false;
   if (line.starts_with("sep=") && line.size() <= 5 && !has_digit(line)) return true;
   if (line.starts_with("Time: ") && line.ends_with(" ms")) return true;  // psql's \timing
   const bool is_in_parentheses = line.starts_with('(') && line.ends_with(')');
@@ -107,8 +107,7 @@ bool is_decoration(std::string_view line) {
     const bool is_mysql = words.starts_with("rows in set") || words.starts_with("row in set");
     return is_mysql && (!has_digit(words) || words.ends_with(')'));
   }
-  if (line.find("--") == std::string_view::npos && line.find("==") == std::string_view::npos &&
-      line.find("\u2500") == std::string_view::npos) {
+  if (!line.contains("--") && !line.contains("==") && !line.contains("\u2500")) {
     return false;
   }
   while (!line.empty()) {
@@ -130,7 +129,7 @@ bool is_comment(std::string_view line) {
 bool is_missing(std::string_view cell) {
   constexpr std::string_view kWords =
       " - ? null \\n nil (nil) (null) none nan na n/a #n/a #value! ";
-  return kWords.find(' ' + in_lower_case(cell) + ' ') != std::string_view::npos;
+  return kWords.contains(' ' + in_lower_case(cell) + ' ');
 }
 
 std::string_view without_zero_places(std::string_view cell) {

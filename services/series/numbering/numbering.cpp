@@ -37,8 +37,7 @@ Numbering::Numbering(Definition definition, std::span<const Definition> earlier)
 
 bool Numbering::is_period(std::string_view label) const {
   if (!restarts()) return label.empty() != format().has_period();
-  return label.find('?') == std::string_view::npos &&
-         period_of(date_of(label), definition_.restart) == label;
+  return !label.contains('?') && period_of(date_of(label), definition_.restart) == label;
 }
 
 bool Numbering::ends_by(std::string_view period, Date day) const {
@@ -58,7 +57,7 @@ std::optional<PrintedNumber> Numbering::read(std::string_view text) const {
     std::optional<Format::Values> values = formats_[index].read(text);
     if (!values) continue;
     if (restarts()) values->period = period_of(values->date, definition_.restart);
-    if (restarts() && values->period.find('?') != std::string::npos) continue;
+    if (restarts() && values->period.contains('?')) continue;
     return PrintedNumber{{std::move(values->period), values->number}, {values->date, index}};
   }
   return std::nullopt;

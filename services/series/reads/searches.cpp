@@ -61,7 +61,7 @@ std::vector<std::string> spellings_of(std::string_view typed) {
   std::vector<std::string> spellings;
   for (const std::string& each :
        {std::string(typed), std::string(text), in_lower_case(text), in_upper_case(text)}) {
-    if (check_reference(each) && std::ranges::find(spellings, each) == spellings.end()) {
+    if (check_reference(each) && !std::ranges::contains(spellings, each)) {
       spellings.push_back(each);
     }
   }
@@ -91,7 +91,7 @@ NameSearch::NameSearch(Selection selection, std::string_view text, std::size_t l
     : Search(std::move(selection), kRecordsPerStep), text_(in_lower_case(text)), limit_(limit) {}
 
 bool NameSearch::search(std::string_view name, std::string_view record) {
-  if (in_lower_case(name).find(text_) == std::string::npos) return true;
+  if (!in_lower_case(name).contains(text_)) return true;
   if (found_.size() == limit_) return false;
   found_.push_back(OpenSeries(name, decode_record<StoredSeries>(record).value()).summary(totals()));
   return true;
@@ -173,7 +173,7 @@ void DocumentSearch::look_up(const services::StateStore& state) {
 void DocumentSearch::add(const std::string& series, std::optional<Document> document) {
   if (!document) return;
   Found found{series, *std::move(document)};
-  if (std::ranges::find(found_, found) == found_.end()) found_.push_back(std::move(found));
+  if (!std::ranges::contains(found_, found)) found_.push_back(std::move(found));
 }
 
 }  // namespace ticketd::series

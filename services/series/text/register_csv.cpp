@@ -57,7 +57,7 @@ bool is_small_letter(char character) { return character >= 'a' && character <= '
 
 /// Returns true if `word` can be a part of a date, a time or a number at this place.
 bool is_part_of_value(std::string_view before, std::string_view word, std::string_view after) {
-  if (word == "t") return !before.empty() && after.find(':') != std::string_view::npos;
+  if (word == "t") return !before.empty() && after.contains(':');
   if (is_listed(word, kAfterDigits)) return std::ranges::any_of(before, is_numeral);
   // SO-2026-17 and SO4711 are not dates, although they begin with a German weekday.
   if (is_listed(word, kWeekdayNames)) {
@@ -85,10 +85,9 @@ bool looks_like_a_value(std::string_view given) {
   for (std::size_t at = 0; at < text.size();) {
     std::size_t end = at;
     while (end < text.size() && is_small_letter(text[end])) ++end;
-    const bool fits =
-        end == at
-            ? is_numeral(text[at]) || kValueSigns.find(text[at]) != std::string_view::npos
-            : is_part_of_value(text.substr(0, at), text.substr(at, end - at), text.substr(end));
+    const bool fits = end == at ? is_numeral(text[at]) || kValueSigns.contains(text[at])
+                                : is_part_of_value(text.substr(0, at), text.substr(at, end - at),
+                                                   text.substr(end));
     if (!fits) return false;
     at = std::max(end, at + 1);
   }
@@ -97,8 +96,7 @@ bool looks_like_a_value(std::string_view given) {
 
 bool begins_formula(std::string_view text) {
   const std::size_t first = text.find_first_not_of(" \"");
-  return first != std::string_view::npos &&
-         kFormulaSigns.find(text[first]) != std::string_view::npos;
+  return first != std::string_view::npos && kFormulaSigns.contains(text[first]);
 }
 
 std::string csv_cell(std::string_view given, char separator) {
@@ -131,7 +129,7 @@ bool is_plain_cell(std::string_view text) {
   if (text.empty()) return true;
   if (!std::ranges::all_of(text, [](unsigned char byte) { return kPlainBytes[byte]; }))
     return false;
-  if (kFormulaSigns.find(text.front()) != std::string_view::npos) return false;
+  if (kFormulaSigns.contains(text.front())) return false;
   // A spreadsheet leaves text alone that ends with a digit and Z, as a time does.
   const bool is_time = text.size() > 1 && text.back() == 'Z' && is_numeral(text[text.size() - 2]);
   return is_time || !looks_like_a_value(text);

@@ -52,9 +52,7 @@ TEST_CASE("the buckets of a histogram are cumulative") {
   page.family("d", Kind::kHistogram, "Durations.");
   page.value({{"operation", "take"}}, histogram);
   const std::string text = page.take();
-  const auto has = [&text](const std::string& line) {
-    return text.find("\n" + line + "\n") != std::string::npos;
-  };
+  const auto has = [&text](const std::string& line) { return text.contains("\n" + line + "\n"); };
   CHECK(has(R"(d_bucket{operation="take",le="0.0005"} 1)"));
   CHECK(has(R"(d_bucket{operation="take",le="0.001"} 3)"));
   CHECK(has(R"(d_bucket{operation="take",le="0.0025"} 3)"));

@@ -178,7 +178,7 @@ TEST_CASE_FIXTURE(Copies, "nothing is deleted if the source is empty") {
   Copier copier(options, nullptr);
   const Status done = copier.run();
   REQUIRE_FALSE(done.ok());
-  CHECK(done.error().message.find("nothing was deleted") != std::string::npos);
+  CHECK(done.error().message.contains("nothing was deleted"));
   CHECK(target.content() == Content{{"/a", ""}});
 }
 

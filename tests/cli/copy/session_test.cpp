@@ -60,10 +60,10 @@ TEST_CASE("a dry run of copy-tree finds the nodes that would fail, without readi
   std::map<std::string, std::string> reasons;
   for (const Failure& failure : report.failures) reasons.emplace(failure.path, failure.why);
   REQUIRE(reasons.size() == 4);
-  CHECK(reasons["/closed"].find("--from-auth") != std::string::npos);
-  CHECK(reasons["/hers"].find("InvalidACL") != std::string::npos);
-  CHECK(reasons["/long"].find("1048570 bytes") != std::string::npos);
-  CHECK(reasons["/longer"].find("3000000 bytes") != std::string::npos);
+  CHECK(reasons["/closed"].contains("--from-auth"));
+  CHECK(reasons["/hers"].contains("InvalidACL"));
+  CHECK(reasons["/long"].contains("1048570 bytes"));
+  CHECK(reasons["/longer"].contains("3000000 bytes"));
   CHECK(source.data_reads == 0);
 }
 

@@ -49,7 +49,7 @@ inline void check_refused(const std::vector<std::pair<std::string, std::string>>
     CAPTURE(each.first);
     const std::string result = documents_in(each.first, rules);
     CAPTURE(result);
-    CHECK(result.find(each.second) != std::string::npos);
+    CHECK(result.contains(each.second));
   }
 }
 
@@ -90,7 +90,7 @@ inline void check_outcomes(const std::vector<ListCase>& cases,
     }
     INFO(each.command, "\n", each.saved, said);
     CHECK(outcome == each.outcome);
-    CHECK(said.find(each.said) != std::string::npos);
+    CHECK(said.contains(each.said));
   }
 }
 

@@ -53,10 +53,9 @@ TEST_CASE("an import asks about lines that may not be issued documents") {
     return list->questions.empty() ? "" : list->questions.front().text;
   };
   CHECK(doubt_with("12,2025-03-02,\n").empty());
-  CHECK(doubt_with("CN-1,2025-03-02,\n").find("'CN-1' is skipped") != std::string::npos);
+  CHECK(doubt_with("CN-1,2025-03-02,\n").contains("'CN-1' is skipped"));
   CHECK(doubt_with("1,,\n").ends_with("may be a sum"));
-  CHECK(doubt_with("12,2025-03-02,2025-03-09\n").find("'Voided At' would count") !=
-        std::string::npos);
+  CHECK(doubt_with("12,2025-03-02,2025-03-09\n").contains("'Voided At' would count"));
 }
 
 TEST_CASE("the advice is not misled by similar columns and states") {

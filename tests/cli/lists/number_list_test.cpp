@@ -79,7 +79,7 @@ TEST_CASE("a list in UTF-16 needs a byte order mark or --encoding") {
       if (text.front() == 0xfeff) {
         CHECK(list_of(saved).numbers == expected);
       } else {
-        CHECK(parse_numbers(saved).error().message.find("--encoding") != std::string::npos);
+        CHECK(parse_numbers(saved).error().message.contains("--encoding"));
       }
     }
   }
@@ -137,7 +137,7 @@ void check_refused(const std::string& text, const std::string& message) {
   CAPTURE(text);
   const auto parsed = parse_numbers(text);
   REQUIRE_FALSE(parsed.ok());
-  CHECK_MESSAGE(parsed.error().message.find(message) != std::string::npos, parsed.error().message);
+  CHECK_MESSAGE(parsed.error().message.contains(message), parsed.error().message);
 }
 
 TEST_CASE("a key that may be misread is refused, unless it is escaped or in an export") {
@@ -208,7 +208,7 @@ TEST_CASE("the output of list is refused if a key is ambiguous, and the advice m
   for (const char* key : {"\"q\"", "'a'", "\"\"", "\"open", "r ", " ", "a,", "`a`"}) {
     const std::string line = number_line(key, 5);
     check_refused(line, "add a first line with only a tab and 0");
-    CHECK(parse_floors(line).error().message.find("a tab and 0") == std::string::npos);
+    CHECK(!parse_floors(line).error().message.contains("a tab and 0"));
     check_refused("b\t1\n" + line, "line 2: ");
     CHECK(list_of("\t0\n" + line).numbers == Numbers{{"", 0}, {key, 5}});
   }
@@ -232,8 +232,7 @@ TEST_CASE("a --floor file is refused if it is empty, or if its last line may be 
   CHECK(parse_floors("a\t15\n").value().numbers == Numbers{{"a", 15}});
   CHECK(parse_floors("a,15\r").value().numbers == Numbers{{"a", 15}});
   CHECK_FALSE(parse_floors("").ok());
-  CHECK(parse_floors("a\t1500\nb\t15").error().message.find("may be truncated") !=
-        std::string::npos);
+  CHECK(parse_floors("a\t1500\nb\t15").error().message.contains("may be truncated"));
 }
 
 TEST_CASE("an invalid line in a list of sequences is reported with its line number") {

@@ -92,7 +92,7 @@ TEST_CASE("a file of takes is refused wherever a line could be misread") {
     const std::string message = takes_in(each);
     CAPTURE(each.file);
     CAPTURE(message);
-    CHECK(message.find(each.expected) != std::string::npos);
+    CHECK(message.contains(each.expected));
   }
 }
 

@@ -19,7 +19,7 @@ void check(std::string_view content) {
   Result<Rules> rules = parse_rules(content, "f");
   if (!rules) {
     const std::string& message = rules.error().message;
-    ENSURE(message.starts_with("f:") && message.find('\n') == std::string::npos);
+    ENSURE(message.starts_with("f:") && !message.contains('\n'));
     return;
   }
   for (const auto& [digest, place] : rules->tokens) {

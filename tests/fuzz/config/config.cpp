@@ -24,7 +24,7 @@ void check(const std::string& file) {
   const Result<Invocation> shown = parse({"config"}, file);
   if (!run && shown) {
     // `config` also prints the options of a node that would be open by accident.
-    ENSURE(run.error().message.find("is not a loopback address") != std::string::npos);
+    ENSURE(run.error().message.contains("is not a loopback address"));
     const Result<Invocation> again = parse({}, std::get<ConfigCommand>(shown->command).text);
     ENSURE(!again.ok());
     ENSURE_EQ(run.error().message, again.error().message);
@@ -33,7 +33,7 @@ void check(const std::string& file) {
   ENSURE_EQ(run.ok(), shown.ok());
   if (!run) {
     ENSURE_EQ(run.error().message, shown.error().message);
-    ENSURE(run.error().message.find('\n') == std::string::npos);
+    ENSURE(!run.error().message.contains('\n'));
     return;
   }
   ENSURE(parse_config(file, "f").ok());

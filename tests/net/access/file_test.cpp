@@ -129,7 +129,7 @@ TEST_CASE("an error never shows text that may be a token") {
   const std::string lines[] = {"web " + token + " take", token + " " + kOne + " take",
                                "web " + kOne + " " + token, "web " + token, token};
   for (const std::string& line : lines) {
-    CHECK(fault_of(line).find(token) == std::string::npos);
+    CHECK(!fault_of(line).contains(token));
   }
 }
 

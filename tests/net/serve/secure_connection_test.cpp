@@ -109,7 +109,7 @@ class TlsClient {
     return until([&] { return channel->is_open(); });
   }
   bool wait_for(std::string_view text) {
-    return until([&] { return plain.find(text) != std::string::npos; });
+    return until([&] { return plain.contains(text); });
   }
   void send(std::string_view text) {
     std::string to_send;

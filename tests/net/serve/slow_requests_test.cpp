@@ -75,7 +75,7 @@ TEST_CASE_FIXTURE(SlowLog, "a line break in the name of a sequence is escaped") 
   SlowRequests::Request hostile = request();
   hostile.subject.name = "a\nb";
   slow.log(hostile);
-  CHECK(log.str().find("of \"a\\x0ab\" over") != std::string::npos);
+  CHECK(log.str().contains("of \"a\\x0ab\" over"));
 }
 
 TEST_CASE_FIXTURE(

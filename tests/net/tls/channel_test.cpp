@@ -40,7 +40,7 @@ TEST_CASE("two sides with the same cluster key can communicate") {
   const std::string large(1'000'000, 'x');
   pair.dialer.channel->seal("hello", pair.dialer.to_send);
   pair.dialed.channel->seal(large, pair.dialed.to_send);
-  CHECK(pair.dialer.to_send.find("hello") == std::string::npos);
+  CHECK(!pair.dialer.to_send.contains("hello"));
   pair.carry();
   CHECK(pair.dialed.plain == "hello");
   CHECK(pair.dialer.plain == large);

@@ -31,20 +31,20 @@ TEST_CASE("a chart line has gaps for outages and for intervals without data") {
   const Traffic outage{.seconds = 5, .outage = 1, .tickets = 10, .p99_us = 100};
   CHECK(lines({{}, good, outage, good}) == "M1 0H2M3 0H4;M1 0H2M3 0H4;");
   const std::string markup = charts({{}, good, outage, good}, {}).take();
-  CHECK(markup.find("class=\"out\" d=\"M2 0h1v100h-1z\"") != std::string::npos);
-  CHECK(markup.find("No tickets were issued for 1 s") != std::string::npos);
+  CHECK(markup.contains("class=\"out\" d=\"M2 0h1v100h-1z\""));
+  CHECK(markup.contains("No tickets were issued for 1 s"));
 }
 
 TEST_CASE("the ticket axis of a chart ends at a round number above the maximum") {
   const std::string markup = charts({{.seconds = 5, .tickets = 6'100}}, {}).take();
-  CHECK(markup.find("<span>2,000</span><span>1,000</span>") != std::string::npos);
-  CHECK(charts({Traffic{}}, {}).take().find("<span>1</span><span>0.5</span>") != std::string::npos);
+  CHECK(markup.contains("<span>2,000</span><span>1,000</span>"));
+  CHECK(charts({Traffic{}}, {}).take().contains("<span>1</span><span>0.5</span>"));
 }
 
 TEST_CASE("a total rises by an equal part at each of its times") {
   const std::string markup = chart({"Documents", 100, {0, 30, 30, 120}, "March", "June"}).take();
-  CHECK(markup.find("d=\"M0 100H1V75H31V25H121V0H122\"") != std::string::npos);
-  CHECK(markup.find("100 in all, from March to June") != std::string::npos);
+  CHECK(markup.contains("d=\"M0 100H1V75H31V25H121V0H122\""));
+  CHECK(markup.contains("100 in all, from March to June"));
 }
 
 }  // namespace

@@ -19,9 +19,7 @@ Page page_with(const std::vector<net::HeldLock>& locks, std::uint64_t held) {
   return page;
 }
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, const std::string& part) { return text.contains(part); }
 
 TEST_CASE("the status shows no table of locks if no lock is held") {
   const Page page = page_with({}, 0);

@@ -26,9 +26,7 @@ Page page() {
   return page;
 }
 
-bool has(const std::string& markup, const std::string& part) {
-  return markup.find(part) != std::string::npos;
-}
+bool has(const std::string& markup, const std::string& part) { return markup.contains(part); }
 
 /// Returns the text between the first `begin` and the next `end`.
 std::string between(const std::string& markup, const std::string& begin, const std::string& end) {

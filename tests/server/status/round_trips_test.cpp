@@ -53,10 +53,10 @@ TEST_CASE("round trips add lines to the header of the status, and move no column
 TEST_CASE("the page shows its table of round trips once one is measured") {
   Page shown;
   shown.view = testing::healthy();
-  CHECK(html_of(shown).find("hidden><h2>Round trips") != std::string::npos);
+  CHECK(html_of(shown).contains("hidden><h2>Round trips"));
   measure(shown.view, 1, 3, 80'250);
-  CHECK(html_of(shown).find("hidden><h2>Round trips") == std::string::npos);
-  CHECK(html_of(shown).find("Node 3</th><td>80 ms</td><td>-</td></tr>") != std::string::npos);
+  CHECK(!html_of(shown).contains("hidden><h2>Round trips"));
+  CHECK(html_of(shown).contains("Node 3</th><td>80 ms</td><td>-</td></tr>"));
 }
 
 }  // namespace

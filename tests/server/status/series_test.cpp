@@ -28,8 +28,7 @@ net::StatusReply growing(std::uint64_t yesterday, std::uint64_t today) {
 net::StatusReply growing(std::uint64_t daily) { return growing(daily, daily); }
 
 TEST_CASE("the warning about a full database has the date, and comes 90 days before it") {
-  CHECK(growth_note(growing(10'000'000), kTodayS).find(" on 2027-01-06: raise --db-size") !=
-        std::string::npos);
+  CHECK(growth_note(growing(10'000'000), kTodayS).contains(" on 2027-01-06: raise --db-size"));
   CHECK_FALSE(growth_note(growing(1'120'000), kTodayS).empty());
   CHECK(growth_note(growing(1'100'000), kTodayS).empty());
 }
@@ -42,7 +41,7 @@ TEST_CASE("the date follows what the fullest member really uses") {
   other.map_bytes = node.map_bytes;
   other.free_bytes = node.free_bytes;
   const auto warns = [&node](std::string_view text) {
-    return growth_note(node, kTodayS).find(text) != std::string::npos;
+    return growth_note(node, kTodayS).contains(text);
   };
   SUBCASE("pages as full as estimated leave 100 days") {
     other.used_bytes = 2'000'000;
@@ -97,7 +96,7 @@ TEST_CASE("the status names a series for an hour after it was behind its applica
   watch.add("replayed", "", kTodayS - 3'600, kTodayS);
   CHECK(note_at(kTodayS).empty());
   watch.add("invoices", "", kTodayS + 86'400, kTodayS);  // the leader's clock is ahead
-  CHECK(note_at(kTodayS + 3'599).find("series 'invoices' had") != std::string::npos);
+  CHECK(note_at(kTodayS + 3'599).contains("series 'invoices' had"));
   CHECK(note_at(kTodayS + 3'600).empty());
 
   for (int i = 0; i < 20; ++i) watch.add(std::to_string(i), "", kTodayS, kTodayS);

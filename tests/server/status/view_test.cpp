@@ -216,22 +216,21 @@ TEST_CASE("the status JSON has exact 64-bit numbers, and null for an unknown lea
   CHECK(json["id"].get<std::uint64_t>() == kHuge);
   CHECK(json["commit_index"].get<std::uint64_t>() == kHuge);
   CHECK(json["leader"].is_null());
-  CHECK(status_json(view).find("18446744073709551615") != std::string::npos);
+  CHECK(status_json(view).contains("18446744073709551615"));
 }
 
 TEST_CASE("invalid characters neither break the JSON nor reach the terminal") {
   StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
   view.node.version = "\xff\x1b[2J";
   CHECK(nlohmann::json::accept(status_json(view)));
-  CHECK(status_text(view).find('\x1b') == std::string::npos);
+  CHECK(!status_text(view).contains('\x1b'));
 }
 
 TEST_CASE("the start value of new sequences is shown if a recovery has raised it") {
   StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
   view.node.beginning = kHuge;
   CHECK(nlohmann::json::parse(status_json(view))["beginning"].get<std::uint64_t>() == kHuge);
-  CHECK(status_text(view).find("3 sequences, new ones start at 18446744073709551615, 5 ") !=
-        std::string::npos);
+  CHECK(status_text(view).contains("3 sequences, new ones start at 18446744073709551615, 5 "));
 }
 
 TEST_CASE("the status shows the load of the whole cluster, as reported by the leader") {
@@ -242,20 +241,18 @@ TEST_CASE("the status shows the load of the whole cluster, as reported by the le
   view.leader->last_minute = {.seconds = 60, .tickets = 90'000, .failed = 3, .p99_us = 2'345};
   CHECK(nlohmann::json::parse(status_json(view))["last_minute"] ==
         nlohmann::json{{"tickets_per_second", 1500.0}, {"p99_ms", 2.345}, {"failed", 3}});
-  CHECK(status_text(view).find("\nload     1,500 tickets/s, p99 2.3 ms in the last minute\n") !=
-        std::string::npos);
+  CHECK(status_text(view).contains("\nload     1,500 tickets/s, p99 2.3 ms in the last minute\n"));
   view.leader.reset();
-  CHECK(status_text(view).find("\nload     7 tickets/s, p99 - in") != std::string::npos);
+  CHECK(status_text(view).contains("\nload     7 tickets/s, p99 - in"));
 }
 
 TEST_CASE("the status shows the ZooKeeper tree if there is one") {
   StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
-  CHECK(status_text(view).find("tree") == std::string::npos);
+  CHECK(!status_text(view).contains("tree"));
   view.node.tree_nodes = 1204;
   view.node.tree_sessions = 7;
   view.node.tree_data_bytes = 3 << 20;
-  CHECK(status_text(view).find("\ntree     1204 nodes, 7 sessions, 3.0 MiB of data\n") !=
-        std::string::npos);
+  CHECK(status_text(view).contains("\ntree     1204 nodes, 7 sessions, 3.0 MiB of data\n"));
   const auto tree = nlohmann::json::parse(status_json(view))["tree"];
   CHECK(tree["nodes"] == 1204);
   CHECK(tree["sessions"] == 7);
@@ -286,7 +283,7 @@ ID  ROLE      SUFFRAGE  PEER            HTTP            REDIS           DURABILI
 TEST_CASE("the status text says why a newer log format is not active yet") {
   StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
   const auto says = [&view](const std::string& line) {
-    return status_text(view).find("\nformat   " + line + "\n") != std::string::npos;
+    return status_text(view).contains("\nformat   " + line + "\n");
   };
   CHECK(says("log format 3; some members cannot read format 4 yet"));
   for (net::MemberView& member : view.leader->members) {
@@ -309,19 +306,19 @@ TEST_CASE("the uptime is shown in the largest unit that gives a value of at leas
   for (const auto& [seconds, text] : told) {
     StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
     view.node.members[1].status->uptime_us = seconds * 1'000'000;
-    CHECK(status_text(view).find("  " + text + "  2023") != std::string::npos);
+    CHECK(status_text(view).contains("  " + text + "  2023"));
   }
 }
 
 TEST_CASE("the status text warns if the leader is missing or space is low") {
   StatusView view{reply(id(2, 3), Role::kFollower), std::nullopt};
-  CHECK(status_text(view).find("The leader, node 1, did not respond") != std::string::npos);
+  CHECK(status_text(view).contains("The leader, node 1, did not respond"));
   view.node.leader.reset();
-  CHECK(status_text(view).find("This node knows no leader") != std::string::npos);
-  CHECK(status_text(view).find("unknown") != std::string::npos);
-  CHECK(status_text(view).find("LOW") == std::string::npos);
+  CHECK(status_text(view).contains("This node knows no leader"));
+  CHECK(status_text(view).contains("unknown"));
+  CHECK(!status_text(view).contains("LOW"));
   view.node.space_low = true;
-  CHECK(status_text(view).find("LOW") != std::string::npos);
+  CHECK(status_text(view).contains("LOW"));
 }
 
 }  // namespace

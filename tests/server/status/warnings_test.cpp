@@ -117,7 +117,7 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
   // If a member has never sent a message, the leader's uptime counts as the length of its silence.
   change(view, 0, [](net::MemberView& leader) { leader.status->uptime_us = 7'200'000'000; });
   CHECK(silent_for(std::nullopt) == gone);
-  CHECK(status_json(view).find(gone[0]) != std::string::npos);
+  CHECK(status_json(view).contains(gone[0]));
   change(view, 2, [](net::MemberView& each) { each.member.voter = false; });
   for (const std::string& note : warnings_of(view, kNow)) CHECK(note != gone[0]);
 }
@@ -148,7 +148,7 @@ TEST_CASE("the status warns if a running cluster's options still allow founding 
   StatusView view = healthy();
   view.may_found = true;
   const std::string note = founding_note(view);
-  CHECK(note.find("remove `found = yes`") != std::string::npos);
+  CHECK(note.contains("remove `found = yes`"));
   CHECK(warnings_of(view, kNow) == Notes{note});
   view.leader->closed = "2 of 3 initial members have joined";
   CHECK(founding_note(view).empty());
@@ -174,7 +174,7 @@ TEST_CASE("a certificate is reported 14 days before it expires") {
   CHECK(ends(kNow + 14 * kDay) == Notes{"a certificate of node 2 expires in 14 d: renew it"});
   CHECK(ends(kNow) == Notes{"a certificate of node 2 expired 0 s ago: renew it"});
   CHECK(ends(kNow - 3 * kDay) == Notes{"a certificate of node 2 expired 3 d ago: renew it"});
-  CHECK(status_text(view).find("on node 2\n") != std::string::npos);
+  CHECK(status_text(view).contains("on node 2\n"));
   change(view, 1, [](net::MemberView& each) { each.status->is_certificate_rejected = true; });
   CHECK(ends(kNow + 90 * kDay) ==
         Notes{"a certificate of node 2 is not valid yet: replace it, or set the clock"});

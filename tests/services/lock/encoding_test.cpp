@@ -52,7 +52,7 @@ TEST_CASE("a lock entry that is cut short or has extra bytes is refused") {
   }
   CHECK_FALSE(decode_batch(entry + '\0').ok());
   CHECK_FALSE(decode_batch(encode(Batch{1, 2, {Show{"a"}}})).ok());
-  CHECK(decode_batch("l\3").error().message.find("upgrade") != std::string::npos);
+  CHECK(decode_batch("l\3").error().message.contains("upgrade"));
 }
 
 TEST_CASE("a lock entry with one corrupted byte is either refused or produces valid records") {

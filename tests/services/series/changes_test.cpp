@@ -39,7 +39,7 @@ TEST_CASE("a reference gets one number, whenever it asks") {
   CHECK(again.verdict == kRepeated);
   CHECK(again.documents.at(0).recorded == Stamp{1'000, ""});
   CHECK(series.verdict(Take{"s", "a", "27"}) == kOtherDocument);
-  CHECK(series.take("a", "27").find("I-26-001") != std::string::npos);
+  CHECK(series.take("a", "27").contains("I-26-001"));
   CHECK(series.take("c", "27") == "I-27-002");
 }
 
@@ -143,9 +143,8 @@ TEST_CASE("a series can be redefined or deleted only until it has issued a numbe
   series.ask(Void{"s", "a", "no"});
   CHECK(series.verdict(Delete{"s"}) == kSeriesInUse);
   CHECK(series.ask(Declare{"s", {"C{number}"}})
-            .message.find(
-                "has format B{number}, start 1, no max, but the request has format C{number}") !=
-        std::string::npos);
+            .message.contains(
+                "has format B{number}, start 1, no max, but the request has format C{number}"));
 }
 
 TEST_CASE("a period continues another system's numbers, forward only and before its first own") {
@@ -176,7 +175,7 @@ TEST_CASE("a recovery pauses old and new series until each is resumed, or all ar
   series.take("b");
   series.recover();
   CHECK(series.take("a") == "1");
-  CHECK(series.take("c").find("`ticketd series resume s FILE`") != std::string::npos);
+  CHECK(series.take("c").contains("`ticketd series resume s FILE`"));
   CHECK(series.verdict(Void{"s", "c", "unknown"}) == kPaused);
   CHECK(series.verdict(Void{"s", "b", "known"}) == kPaused);
   series.ask(Declare{"later"});

@@ -279,7 +279,7 @@ TEST_CASE("entries with a read or a newer version, and invalid calls, are refuse
   CHECK_FALSE(decode_entry(encode(LogEntry{1, 1, {List{}}})).ok());
   std::string newer = encode(LogEntry{1, 1, {Delete{"s"}}});
   ++newer[1];
-  CHECK(decode_entry(newer).error().message.find("upgrade") != std::string::npos);
+  CHECK(decode_entry(newer).error().message.contains("upgrade"));
   for (const Request& request : std::vector<Request>{
            Take{"s", ".."}, Declare{"s", {"x"}}, LegacyInsert{"s", "", {{2, "a"}, {2, "b"}}},
            LegacyInsert{"s", "", {{1, "a"}, {2, "a"}}}, Numbers{"s", "", 0, kPageMax + 1}}) {

@@ -245,7 +245,7 @@ TEST_CASE("a bad request gets a message that names its cause") {
       {LegacyInsert{"s", "", {{1, "\xfe"}}}, "UTF-8"}};
   for (const auto& each : cases) {
     CAPTURE(each.second);
-    CHECK(fault_of(each.first).find(each.second) != std::string::npos);
+    CHECK(fault_of(each.first).contains(each.second));
   }
   CHECK(fault_of(Take{std::string(255, 's'), std::string(255, '\n'), "FY26/27"}).empty());
 }

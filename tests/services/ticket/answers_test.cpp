@@ -29,7 +29,7 @@ TEST_CASE("each outcome of a request is converted to the matching answer") {
     CHECK_FALSE(std::get<Refusal>(answer).message.empty());
   }
   const auto behind = to_answer(Outcome{Verdict::kBehind, 41, 0, false});
-  CHECK(std::get<Refusal>(behind).message.find("41") != std::string::npos);
+  CHECK(std::get<Refusal>(behind).message.contains("41"));
 }
 
 }  // namespace

@@ -197,7 +197,7 @@ TEST_CASE("a recount notices any record that is missing, and any total that is w
        {&Totals::nodes, &Totals::data_bytes, &Totals::sessions, &Totals::ephemerals}) {
     Totals totals = nodes.totals();
     ++(totals.*total);
-    CHECK(fault_with(std::string(kTotalsKey), encode(totals)).find("instead") != std::string::npos);
+    CHECK(fault_with(std::string(kTotalsKey), encode(totals)).contains("instead"));
   }
   Session owner = decode_session(*nodes.state.find(session_key(session))).value();
   ++owner.ephemeral_bytes;

@@ -159,7 +159,7 @@ const raft::Configuration& Drills::configuration() const {
 std::vector<Process*> Drills::running(const std::vector<Process*>& without) const {
   std::vector<Process*> found;
   for (const auto& process : simulation_.processes()) {
-    const bool is_excluded = std::ranges::find(without, process.get()) != without.end();
+    const bool is_excluded = std::ranges::contains(without, process.get());
     if (process->up() && !is_excluded) found.push_back(process.get());
   }
   return found;

@@ -25,7 +25,7 @@ struct NumberText {
 };
 
 inline bool prints(const series::Definition& definition, std::string_view placeholder) {
-  return definition.format.find(placeholder) != std::string::npos;
+  return definition.format.contains(placeholder);
 }
 inline bool has_period(const series::Definition& definition) {
   return prints(definition, "{period}");

@@ -40,8 +40,7 @@ series::Date day_after(series::Date date) {
 
 bool OneSeriesModel::fits_period(const std::string& period) const {
   if (!restarts()) return period.empty() != has_period(definition);
-  return period.find('?') == std::string::npos &&
-         label_of(date_of_label(period), definition.restart) == period;
+  return !period.contains('?') && label_of(date_of_label(period), definition.restart) == period;
 }
 
 std::uint64_t OneSeriesModel::next(const std::string& period) const {
@@ -225,7 +224,7 @@ series::Verdict OneSeriesModel::judge_label(const std::string& label,
                                             const series::LogEntry& entry) const {
   using enum series::Verdict;
   if (entry.version < 3 || is_paused || periods.contains(label)) return kDone;
-  if (label.find("e\u0301") != std::string::npos) return kInvalidPeriod;
+  if (label.contains("e\u0301")) return kInvalidPeriod;
   return restarts() && days_ahead(date_of_label(label), entry.wall_clock_s) > 366 ? kDateInFuture
                                                                                   : kDone;
 }

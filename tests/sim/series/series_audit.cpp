@@ -111,7 +111,7 @@ void SeriesAudit::answered(std::uint64_t id, const series::Answer& answer) {
   if (!open.bytes.empty()) settle_copies(open, answer);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   if (outcome == nullptr) return;
-  if (std::ranges::find(open.possible, comparable(*outcome)) == open.possible.end()) {
+  if (!std::ranges::contains(open.possible, comparable(*outcome))) {
     fail(text_of(open.request), " is answered with ", text_of(*outcome), ", unlike in the log: ",
          open.possible.empty() ? "it has no such request"
                                : difference(comparable(*outcome), open.possible.back()));

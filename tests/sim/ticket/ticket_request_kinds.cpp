@@ -63,7 +63,7 @@ services::Answer<ticket::Imported> imported_from(const services::LeaderReply& re
   if (const auto* refusal = std::get_if<services::Refusal>(&reply)) return *refusal;
   if (const auto* unknown = std::get_if<services::Unknown>(&reply)) return *unknown;
   ticket::Imported imported = ticket::decode_imported(std::get<std::string>(reply)).value();
-  if (imported.fault.find("--db-size") == std::string::npos) return imported;
+  if (!imported.fault.contains("--db-size")) return imported;
   return services::Refusal{services::Reason::kNoSpace, imported.fault};
 }
 
