@@ -1,8 +1,8 @@
 // The register keeps what it gets forever, so nothing is converted or ignored silently.
 "use strict";
 
-const { clearTimeout, setTimeout } = require("./builtins.js").timers;
-const { inspect, types } = require("./builtins.js").util;
+const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
+const { inspect, types } = process.getBuiltinModule("node:util");
 
 // How programs print a value that was never set, including the nil UUID.
 const UNSET = /^([0-]{24,}|None|null|NULL|undefined|<nil>|\[object \w+])$/;

@@ -1,13 +1,15 @@
 // Sends a request to one node after the other, until one of them decides.
 "use strict";
 
-const { readFileSync } = require("./builtins.js").fs;
-const http = require("./builtins.js").http;
-const https = require("./builtins.js").https;
+// In an ESM bundle, `require` cannot load the modules of Node.js.
+const { readFileSync } = process.getBuiltinModule("node:fs");
+const http = process.getBuiltinModule("node:http");
+const https = process.getBuiltinModule("node:https");
 // Not the global ones, which the tests of an application may replace with fake timers.
-const { performance } = require("./builtins.js").perfHooks;
-const { clearImmediate, clearTimeout, setImmediate, setTimeout } = require("./builtins.js").timers;
-const { urlToHttpOptions } = require("./builtins.js").url;
+const { performance } = process.getBuiltinModule("node:perf_hooks");
+const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
+  process.getBuiltinModule("node:timers");
+const { urlToHttpOptions } = process.getBuiltinModule("node:url");
 const errors = require("./errors.js");
 const { Slots, firstOf, onAbort } = require("./waits.js");
 

@@ -1,11 +1,12 @@
 // Takes, renews and watches locks. index.d.ts explains each call.
 "use strict";
 
-const { randomUUID } = require("./builtins.js").crypto;
-const { hostname } = require("./builtins.js").os;
-const { performance } = require("./builtins.js").perfHooks;
-const { clearTimeout, setTimeout } = require("./builtins.js").timers;
-const { setImmediate: endOfTurn, setTimeout: sleep } = require("./builtins.js").timersPromises;
+const { randomUUID } = process.getBuiltinModule("node:crypto");
+const { hostname } = process.getBuiltinModule("node:os");
+const { performance } = process.getBuiltinModule("node:perf_hooks");
+const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
+const { setImmediate: endOfTurn, setTimeout: sleep } =
+  process.getBuiltinModule("node:timers/promises");
 const { milliseconds, only, required, strings } = require("./arguments.js");
 const { PAUSE_MS } = require("./cluster.js");
 const errors = require("./errors.js");

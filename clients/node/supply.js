@@ -1,8 +1,8 @@
 // Supplies concurrent callers with ids, with one request at a time.
 "use strict";
 
-const { performance } = require("./builtins.js").perfHooks;
-const { nextTick } = require("./builtins.js").process;
+const { performance } = process.getBuiltinModule("node:perf_hooks");
+const { nextTick } = process;
 const { onAbort } = require("./waits.js");
 
 const MAX_COUNT = 1_000_000;

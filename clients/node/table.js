@@ -1,7 +1,7 @@
 // Numbers the rows of a table in PostgreSQL after their commit. index.d.ts explains the states.
 "use strict";
 
-const { once } = require("./builtins.js").events;
+const { once } = process.getBuiltinModule("node:events");
 const { UNSET, required } = require("./arguments.js");
 const { RETRIED_STATUSES, conflict } = require("./cluster.js");
 const { Unavailable } = require("./errors.js");

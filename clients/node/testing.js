@@ -1,8 +1,8 @@
 // A throwaway ticketd for the tests of an application.
 "use strict";
 
-const { spawn } = require("./builtins.js").childProcess;
-const { join } = require("./builtins.js").path;
+const { spawn } = process.getBuiltinModule("node:child_process");
+const { join } = process.getBuiltinModule("node:path");
 const { only } = require("./arguments.js");
 const { Cluster, replacements } = require("./cluster.js");
 const { TicketdError } = require("./errors.js");

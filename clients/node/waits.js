@@ -1,7 +1,7 @@
 // Waits that a signal can end, and that stay cheap when thousands of calls wait together.
 "use strict";
 
-const { clearTimeout, setTimeout } = require("./builtins.js").timers;
+const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
 
 // The callbacks of each signal. They share a listener, because adding one searches all the others.
 const callbacksOf = new WeakMap();

@@ -212,9 +212,6 @@ class PythonAndNode(Shop):
         self.assertLessEqual(inner["exports"].items(), outer["exports"].items())
         for key in inner.keys() - {"exports", "files", "type"}:
             self.assertEqual(inner[key], outer[key])
-        self.assertEqual(*(re.findall(r'(\w+)(?:: require\(| } from )"(node:.*)"',
-                                      (library / name).read_text("utf-8"))
-                           for name in ("builtins.js", "builtins.mjs")))
 
 
 if __name__ == "__main__":
