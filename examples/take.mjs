@@ -1,8 +1,6 @@
 // Takes a number: node take.mjs SERIES REFERENCE [YYYY-MM-DD [HIGHEST [FINGERPRINT]]]
 // The reference is a random UUID that you have stored with the document. HIGHEST is the newest
 // number that you have stored, so that a series that has fallen behind does not repeat it.
-import { existsSync, realpathSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 
 let client;
 
@@ -26,9 +24,8 @@ export async function take(series, reference, date, highest, fingerprint) {
   return document.text;
 }
 
-const [, program = "", ...args] = process.argv;
-if (existsSync(program) && realpathSync(program) === fileURLToPath(import.meta.url)) {
-  take(...args).then(console.log, (error) => {
+if (import.meta.main) {
+  take(...process.argv.slice(2)).then(console.log, (error) => {
     console.error(error.message);
     process.exitCode = 1;
   });

@@ -365,12 +365,8 @@ function limitTime(request, timeoutMs, expire) {
 
 /** Returns null unless a request can be sent to the URL. */
 function urlOf(text) {
-  try {
-    const url = new URL(text);
-    return /^https?:\/\/(?!\/)[^\s@?#]+$/.test(text) && url.port !== "0" ? url : null;
-  } catch {
-    return null;
-  }
+  const url = URL.parse(text);
+  return /^https?:\/\/(?!\/)[^\s@?#]+$/.test(text) && url?.port !== "0" ? url : null;
 }
 
 function read(response, resolve, reject) {

@@ -219,7 +219,7 @@ class Owner {
   #pauseAfter({ node, error }, failures) {
     if (error.isFromCluster && !error.retry) throw error;
     if (failures.set(node, error).size < this.#cluster.size) return 0;
-    if (![...failures.values()].some((each) => each.retry)) throw error;
+    if (!failures.values().some((each) => each.retry)) throw error;
     this.#warn(error);
     return PAUSE_MS;
   }

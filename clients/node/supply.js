@@ -41,15 +41,13 @@ class Supply {
 
   /** Resolves to the first of `count` consecutive ids from the next request. */
   join(count, signal) {
-    let forget;
-    const joined = new Promise((resolve, reject) => {
-      const caller = { count, resolve, reject };
-      this.#callers.add(caller);
-      forget = onAbort(signal, () => {
-        this.#callers.delete(caller);
-        reject(signal.reason);
-      });
+    const { promise: joined, resolve, reject } = Promise.withResolvers();
+    const caller = { count, resolve, reject };
+    const forget = onAbort(signal, () => {
+      this.#callers.delete(caller);
+      reject(signal.reason);
     });
+    this.#callers.add(caller);
     if (!this.#isSending) this.#send();
     return signal ? joined.finally(forget) : joined;
   }

@@ -9,11 +9,8 @@ const callbacksOf = new WeakMap();
 /** Calls `callback` when the optional signal aborts. Returns a function that cancels this. */
 function onAbort(signal, callback) {
   if (!signal) return () => {};
-  if (!callbacksOf.has(signal)) {
-    const all = new Set();
-    callbacksOf.set(signal, { callbacks: all, listener: () => all.forEach((each) => each()) });
-  }
-  const { callbacks, listener } = callbacksOf.get(signal);
+  const { callbacks, listener } = callbacksOf.getOrInsertComputed(signal, () =>
+    ({ callbacks: new Set(), listener: () => callbacks.forEach((each) => each()) }));
   if (callbacks.add(callback).size === 1) signal.addEventListener("abort", listener);
   return () => {
     if (callbacks.delete(callback) && callbacks.size === 0) {
@@ -25,12 +22,11 @@ function onAbort(signal, callback) {
 /** Settles like the first of the promises. Resolves to undefined after `ms`, and rejects when the
  * signal aborts. */
 function firstOf(promises, ms, signal) {
-  let timer, forget;
-  const ended = new Promise((resolve, reject) => {
-    forget = onAbort(signal, () => reject(signal.reason));
-    signal?.throwIfAborted();
-    if (ms < 2 ** 31) timer = setTimeout(resolve, Math.max(ms, 0)); // a longer one would overflow
-  });
+  const { promise: ended, resolve, reject } = Promise.withResolvers();
+  const forget = onAbort(signal, () => reject(signal.reason));
+  let timer;
+  if (signal?.aborted) reject(signal.reason);
+  else if (ms < 2 ** 31) timer = setTimeout(resolve, Math.max(ms, 0)); // more would overflow
   return Promise.race([...promises, ended]).finally(() => {
     clearTimeout(timer);
     forget();
@@ -58,8 +54,8 @@ class Slots {
 
   /** Call this after take() has returned false. Resolves to true if a slot comes in time. */
   async wait(signal, ms = Infinity) {
-    let waiter, hasSlot;
-    const served = new Promise((resolve) => { waiter = resolve; });
+    const { promise: served, resolve: waiter } = Promise.withResolvers();
+    let hasSlot;
     this.#waiters.add(waiter);
     try {
       hasSlot = await firstOf([served], ms, signal);

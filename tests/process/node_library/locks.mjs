@@ -155,7 +155,7 @@ test("an early abort keeps the node, but aborts without any answer between leave
 });
 
 test("a CA file without a certificate is refused", () => {
-  for (const caFile of ["/dev/null", new URL(import.meta.url).pathname]) {
+  for (const caFile of ["/dev/null", import.meta.filename]) {
     assert.throws(() => new Client({ nodes: "https://127.0.0.1:1", caFile }), /no certificate/);
   }
 });
