@@ -158,13 +158,7 @@ class Manual(ProcessTest):
         (self.shop / "package.json").write_text(json.dumps({"type": "module"}), "utf-8")
         self.install(NPM)
         (self.home / "node_modules").symlink_to(NODE_MODULES)
-        # Checking the types of Node.js and pg is slow. Copies of ours are checked as sources.
-        (self.shop / "types").mkdir()
-        for file in self.shop.glob("node_modules/ticketd/*.d.ts"):
-            (self.shop / "types" / file.name.replace(".d.", ".")).write_text(
-                re.sub("export (?=class|function)", "export declare ", file.read_text("utf-8")))
-        self.shell("../node_modules/.bin/tsc --strict --module nodenext --target es2022 "
-                   "--lib es2022 --skipLibCheck *.ts *.cts types/*.ts")
+        self.shell("../node_modules/.bin/tsc --strict --module nodenext --types node *.ts *.cts")
         self.check_programs("node {}.js", ".ts", CREATE_TS)
         self.shell("node receipts.test.mjs")
         self.assertEqual("true Client takeMany throwaway\n", self.shell("node required.cjs"))

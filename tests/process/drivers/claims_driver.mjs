@@ -11,7 +11,7 @@ const client = new Client();
 const pool = new (require("pg").Pool)();
 const knex = require("knex")({ client: "pg", connection: {} });
 const drizzle = require("drizzle-orm/node-postgres").drizzle(pool);
-const postgres = require("postgres")({ onnotice() {} });
+const postgres = require("postgres").default({ onnotice() {} });
 
 // For each driver: its pool, and a function that does work in a transaction.
 const DRIVERS = {
