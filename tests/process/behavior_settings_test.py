@@ -132,9 +132,10 @@ class Settings(Rows):
     @row(also="PHP")
     def test_the_token_follows_no_redirect_and_passes_no_proxy(self):
         elsewhere = self.serve(issued)
-        driver = self.new_driver(http_proxy=elsewhere.url, no_proxy="", JDK_JAVA_OPTIONS=(
-            f"-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort={elsewhere.server_port} "
-            "-Dhttp.nonProxyHosts="))
+        java_proxy = (f"-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort={elsewhere.server_port} "
+                      "-Dhttp.nonProxyHosts=")
+        driver = self.new_driver(http_proxy=elsewhere.url, no_proxy="", NODE_USE_ENV_PROXY=1,
+                                 JDK_JAVA_OPTIONS=java_proxy)
         for status in (302, 307):  # libraries follow the first with a GET, the second with a PUT
             server = self.serve(response(status, "moved", location=elsewhere.url))
             with self.fails("", status, False, says=f"{status} moved"):
