@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" />
 export * as errors from "./errors.js";
 
 /** A counter. Above 2^53, it must be a bigint or a string. */
@@ -142,6 +143,8 @@ export class Lock {
   /** Aborts `lost`, and then frees the lock. A failure is only logged, because the lock expires by
    * itself. */
   release(): Promise<void>;
+  /** Calls release(), so that `await using` frees the lock at the end of its block. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** A series. Keep it: it remembers the newest number that it got, and sends that with each take, so

@@ -62,6 +62,10 @@ class Lock {
     return this.#released ??= this.#owner.giveBack(this.number);
   }
 
+  [Symbol.asyncDispose]() {
+    return this.release();
+  }
+
   #trust(sent) {
     this.#deadline = sent + this.#owner.ttlMs * TRUSTED_SHARE;
     clearTimeout(this.#timer);

@@ -27,6 +27,22 @@ test("a release aborts lost, and then frees the lock once", async (t) => {
   assert.deepEqual([await client.holder("a/b"), link.queries.length], [null, 3]);
 });
 
+test("await using frees the lock before its block ends, even after an error", async (t) => {
+  const link = await proxy(t);
+  const releases = () => link.queries.filter((query) => !query.includes("ttl_ms")).length;
+  const hold = async (work) => {
+    await using lock = await link.client.lock(t.name, { ttlSeconds: 600, waitSeconds: 0 });
+    await work(lock);
+    return lock;
+  };
+  const { lost } = await hold((lock) => assert.ok(!lock.lost.aborted));
+  assert.deepEqual([lost.aborted, releases()], [true, 1]);
+  await assert.rejects(hold(() => Promise.reject(new RangeError())), RangeError);
+  assert.equal(releases(), 2);
+  await hold((lock) => lock.release());
+  assert.deepEqual([await client.holder(t.name), releases()], [null, 3]);
+});
+
 test("the clock decides a loss while no timer can run", async (t) => {
   t.mock.method(console, "warn", () => {});
   const lock = await client.lock(t.name, { ttlSeconds: 600 });
