@@ -1,13 +1,11 @@
 """Lets the package managers of the four libraries work without a network."""
 
 import importlib.util
-import os
 import platform
-import sys
 import unittest
 from pathlib import Path
 
-from support.packages import absent, require
+from support.packages import absent, path_with_this_python, require
 
 DEBIAN_REPOSITORY = Path("/usr/share/maven-repo")
 MAVEN_SETTINGS = f"""<settings><mirrors><mirror>
@@ -36,7 +34,7 @@ def offline(home):
         # pom.xml names the plugins of Debian 12.
         maven += [f"-D{name}.version={jar.parent.name}"
                   for name, folder in MAVEN_PLUGINS.items() for jar in folder.glob("*/*.jar")]
-    return {"HOME": str(home), "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+    return {"HOME": str(home), "PATH": path_with_this_python(home),
             "PIP_NO_INDEX": "1",
             "PIP_NO_BUILD_ISOLATION": "0",  # despite the 0, this makes pip use the installed flit
             "npm_config_offline": "true", "npm_config_audit": "false",

@@ -34,6 +34,16 @@ def require(program, *packages):
         raise unittest.SkipTest(absent(*packages))
 
 
+def path_with_this_python(directory):
+    """Returns a PATH on which python3 is this interpreter, through a link below `directory`. All of
+    /usr/bin must not come first, because Debian's older Node.js may be there."""
+    link = Path(directory, ".bin/python3")
+    if not link.exists():
+        link.parent.mkdir()
+        link.symlink_to(sys.executable)
+    return f"{link.parent}:{os.environ['PATH']}"
+
+
 def newest(program):
     """Returns the path of the newest "python", "postgres" or "go", or skips the current test."""
     prefix = {"python": NEWEST, "postgres": NEWEST_POSTGRESQL, "go": NEWEST_GO}[program]

@@ -7,13 +7,12 @@ import re
 import select
 import shlex
 import subprocess
-import sys
 import textwrap
 from dataclasses import dataclass, field
-from pathlib import Path
 
 from support import isolation
 from support.node import TICKETD
+from support.packages import path_with_this_python
 
 END_OF_OUTPUT = "--- end of output ---"
 QUESTION = " [y/N] "
@@ -116,7 +115,7 @@ class Shell:
             # Programs in the examples need the Python libraries that this interpreter has.
             env={**os.environ, "TMPDIR": str(directory), "PYTHONDONTWRITEBYTECODE": "1",
                  "TICKETD": str(TICKETD),  # our own variable may be a relative path
-                 "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"})
+                 "PATH": path_with_this_python(directory)})
         os.close(terminal)
         isolation.started.add(self._process.pid)
 
