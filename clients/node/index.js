@@ -1,6 +1,12 @@
 // Clients, series and documents. index.d.ts explains each call.
 "use strict";
 
+// npm only warns about `engines`, and an older Node.js would fail much later, in single calls.
+if (parseInt(process.versions.node, 10) < 26) {
+  throw new Error(`ticketd needs Node.js 26, but this is ${process.versions.node}. ` +
+    'See "Upgrade Node.js to 26" in CHANGELOG.md');
+}
+
 const { highestOf, only, refuseUnset, required, strings } = require("./arguments.js");
 const { conflict, replacements } = require("./cluster.js");
 const errors = require("./errors.js");

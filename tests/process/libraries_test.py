@@ -179,6 +179,12 @@ class NodeJs(Python):
             output_of("node", Path(__file__).parent / f"node_library/{name}.mjs",
                       TICKETD_NODES=node.url)
 
+    def test_an_older_node_js_is_told_to_upgrade(self):
+        program = """Object.defineProperty(process.versions, "node", { value: "25.9.0" });
+            await import("ticketd").catch((error) => console.log(error.message));"""
+        self.assertRegex(output_of(*self.command, program, cwd=self.directory),
+                         '25.9.0.*"Upgrade Node.js to 26"')
+
     def test_each_error_has_a_type(self):
         classes = output_of("node", "-p", "Object.keys(require('ticketd').errors).join(' ')",
                             cwd=self.directory)
