@@ -28,7 +28,7 @@ STAND_INS = {**{f"scripts/{name}": RECORD for name in GATE_STEPS + FURTHER_STEPS
              "scripts/demo": RECORD + "cmake --preset release",
              "scripts/when-idle": '#!/bin/sh\nexec "$@"'}
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiny NONE)
 set(TICKETD_PYTHON3 /usr/bin/python3)
 include(cmake/Tests.cmake)
@@ -40,7 +40,7 @@ ticketd_add_test(sim_more_seeds COMMAND true LABELS long)
 ticketd_add_test(sim_more_mixes COMMAND true LABELS long)
 """
 GROUP = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiny CXX)
 set(TICKETD_SOURCES_PER_FILE 0)
 include(cmake/Tests.cmake)

@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nproc", "sed",
          "sleep", "sort", "tail", "timeout", "true")
 # This CMake has the right version, and ends the script that calls it.
-CMAKE = '[ "$1" != --version ] || { echo cmake version 3.25.0; exit; }; echo configuring; exit 1'
+CMAKE = '[ "$1" != --version ] || { echo cmake version 4.4.0; exit; }; echo configuring; exit 1'
 WITHOUT_TEST_PACKAGES = ("-DTICKETD_PYTHON3=", *(
     f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
     for name in ("CLI11", "doctest", "rapidcheck", "benchmark")))
@@ -44,7 +44,7 @@ class Scripts(InDirectory):
         (self.directory / "bin").mkdir()
         for tool in TOOLS:
             (self.directory / "bin" / tool).symlink_to(shutil.which(tool))
-        self.add_programs({"cmake": CMAKE, "curl": "", "g++": "echo 12.2.0"})
+        self.add_programs({"cmake": CMAKE, "curl": "", "c++": "echo 16", "node": "echo v26.0.0"})
         # With the real programs, scripts/setup would change /usr/sbin/policy-rc.d.
         self.add_programs({"chmod": "", "rm": "", "tee": "cat"})
 
@@ -71,17 +71,52 @@ class Scripts(InDirectory):
         return set(words.split())
 
     def test_without_apt_the_demo_names_what_is_missing_and_goes_on_to_cmake(self) -> None:
-        self.add_programs({"c++": ""})
+        self.add_programs({"ar": ""})
         said = self.run_script("demo")
         self.assertRegex(said, r"not found: ninja\b.*\n.*dnf install ninja-build\b.*\n"
                                r".*pacman -S ninja\b")
-        self.assertNotRegex(said, "gcc|lmdb|lua|jemalloc")
+        self.assertNotRegex(said, "binutils|glibc|lmdb|lua|jemalloc")
         self.assertIn("configuring", said)
+
+    def test_old_or_missing_tools_are_refused_before_anything_is_installed(self) -> None:
+        self.add_apt(has_llhttp=True)
+        self.add_programs({"c++": "echo 15.2.0", "cmake": "echo cmake version 4.3.9"})
+        (self.directory / "bin/node").unlink()
+        said = self.run_script("setup")
+        self.assertRegex(said, r"GCC 16 .*/c\+\+ is 15.2.0\n.*CMake 4.4 .* is 4.3.9\n"
+                               r".*Node.js 26 .* missing(?s:.*)scripts/install-tools")
+        self.assertNotIn("apt-get", said)
+
+    def test_later_versions_are_accepted_and_only_further_tests_need_node_js(self) -> None:
+        self.add_programs({"c++": "echo 17.1.0", "cmake": CMAKE.replace("4.4.0", "4.10.0"),
+                           "node": "echo v24.9.0"})
+        for script in ("demo", "test"):
+            self.assertIn("configuring", self.run_script(script))
+        self.assertRegex(self.run_script("setup"), r"too old:\n  Node.js 26 .* is 24.9.0\nPut")
+
+    def test_debians_own_build_tools_are_never_installed(self) -> None:
+        self.add_apt(has_llhttp=True)
+        self.assertEqual(set(), {"g++", "cmake", "nodejs", "npm"} & self.installed_by("setup"))
+
+    def test_install_tools_gets_the_required_versions_and_leaves_other_files_alone(self) -> None:
+        for tool in ("ln", "ls", "realpath", "touch", "uname"):
+            (self.directory / "bin" / tool).symlink_to(shutil.which(tool))
+        tools = str(self.directory / "tools")
+        self.assertIn("micromamba not found", self.run_script("install-tools", tools))
+        self.add_programs({"micromamba": 'echo ran "$@"'})
+        self.assertRegex(self.run_script("install-tools", str(self.directory)),
+                         r"^.* is not empty.*\n$")
+        required = re.findall(r"(?m)^(?:gcc|cmake|node)_minimum=(.*)",
+                              (ROOT / "scripts/setup").read_text("utf-8"))
+        for _ in range(2):
+            said = self.run_script("install-tools", tools)
+            self.assertEqual(required, re.findall(r"(?m)^ran .*=(.*)", said))
 
     def test_the_demo_installs_nothing_for_tests_or_packages(self) -> None:
         self.add_apt(has_llhttp=True)
         packages = self.installed_by("demo")
-        self.assertLessEqual({"g++", "curl", "libllhttp-dev", "liblmdb-dev"}, packages)
+        self.assertLessEqual({"binutils", "libc6-dev", "curl", "libllhttp-dev", "liblmdb-dev"},
+                             packages)
         self.assertNotRegex(" ".join(packages), "node|python|redis|cli11|doctest|rapidcheck|dpkg")
 
     def test_on_debian_12_the_demo_gets_llhttp_without_node_js(self) -> None:
