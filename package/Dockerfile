@@ -1,9 +1,16 @@
 # Compiles ticketd, and installs it in an image of its own. In a clone:
 #
 #   docker build -f package/Dockerfile -t ticketd .
+FROM mambaorg/micromamba:2.9.0 AS micromamba
+
 FROM debian:trixie-slim AS build
 WORKDIR /source
-# A step of its own, so that a change of the sources does not install the compiler again.
+COPY --from=micromamba /bin/micromamba /usr/bin/
+COPY --from=micromamba /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+# Separate steps, so that a change of the sources does not install the tools and libraries again.
+COPY scripts/install-tools scripts/
+RUN scripts/install-tools /opt/tools
+ENV PATH=/opt/tools/bin:$PATH
 COPY scripts/setup scripts/
 RUN scripts/setup --only package
 COPY . .

@@ -47,6 +47,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
+      - uses: ./.github/actions/tools
       - run: scripts/package
         env:  # git must read the tag, although the clone belongs to another user
           GIT_CONFIG_COUNT: 1
@@ -72,6 +73,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
+      - run: command -v buildah || { sudo apt-get update && sudo apt-get install -y buildah; }
       - run: scripts/release image
       - uses: actions/upload-artifact@v4
         with:

@@ -19,4 +19,5 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
+      - uses: ./.github/actions/tools
       - run: scripts/search 120

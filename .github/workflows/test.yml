@@ -35,6 +35,7 @@ jobs:
         with:
           fetch-depth: 0  # for the version, the linters and the last release
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - uses: actions/cache@v4
         with:
           path: build/releases

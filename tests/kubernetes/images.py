@@ -44,10 +44,10 @@ def main():
     files = {"new.tar": layer_with(sys.argv[1]),
              "old.tar": layer_with(ROOT / "build/releases" / RELEASE / "ticketd")}
     manifest = []
-    dockerfile = (ROOT / "package/Dockerfile").read_text("utf-8")
-    settings = {"Env": ["PATH=/usr/bin", *re.findall(r"(?m)^ENV (.*)", dockerfile)],
-                "User": re.search(r"(?m)^USER (.*)", dockerfile)[1],
-                "Entrypoint": json.loads(re.search(r"(?m)^ENTRYPOINT (.*)", dockerfile)[1])}
+    stage = (ROOT / "package/Dockerfile").read_text("utf-8").rpartition("\nFROM ")[2]
+    settings = {"Env": ["PATH=/usr/bin", *re.findall(r"(?m)^ENV (.*)", stage)],
+                "User": re.search(r"(?m)^USER (.*)", stage)[1],
+                "Entrypoint": json.loads(re.search(r"(?m)^ENTRYPOINT (.*)", stage)[1])}
     version = re.search(r"appVersion: (.*)", (ROOT / "contrib/helm/ticketd/Chart.yaml").read_text())
     images = {f"ticketd:{version[1]}": ("new.tar", settings),
               "ticketd:next": ("new.tar", settings),

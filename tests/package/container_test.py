@@ -2,8 +2,9 @@
 """Builds the image of a release on a bare Debian 13, and runs it as docs/operating/installing.md
 says: with the Compose file, and with `docker run`.
 
-The build also checks that the program compiles with that system's GCC and libraries, and with the
-unsigned char of arm64. It does not optimize, which would take twice as long.
+The build also checks that the program compiles with the tools of scripts/install-tools, with that
+system's libraries, and with the unsigned char of arm64. It does not optimize, which would take
+twice as long.
 
 No container engine is needed. Buildah runs the steps of the Dockerfile in a chroot, and each
 service gets namespaces of its own, on a read-only root."""
@@ -34,6 +35,10 @@ from support import isolation, packages  # pylint: disable=import-error,wrong-im
 from support.pace import wait_until  # pylint: disable=import-error,wrong-import-position
 
 BASE = "docker.io/library/debian:trixie-slim"
+# The Dockerfile copies only micromamba and the trusted certificates from this image.
+MICROMAMBA = re.findall(r"FROM (\S+) AS micromamba",
+                        (ROOT / "package/Dockerfile").read_text("utf-8"))[0]
+CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 # Like the real image, ours has no documentation except for licenses.
 SLIM = ["path-exclude=/usr/share/man/*", "path-exclude=/usr/share/doc/*",
         "path-include=/usr/share/doc/*/copyright", "force-unsafe-io"]
@@ -63,6 +68,7 @@ class Image:  # pylint: disable=too-few-public-methods
         self._environment = {
             **os.environ, "PATH": f"{directory}/bin:{os.environ['PATH']}", "TMPDIR": str(directory),
             "BUILDAH_ISOLATION": "chroot", "TICKETD_DIST": str(directory / "dist")}
+        self._import_micromamba()
         self._import_base()
         self._run(ROOT / "scripts/release", "image")
         (archive,) = (directory / "dist").iterdir()
@@ -72,6 +78,13 @@ class Image:  # pylint: disable=too-few-public-methods
         container = self._buildah("from", "--pull-never", name)
         self.config = json.loads(self._buildah("inspect", container))["Docker"]["config"]
         self.root = Path(self._buildah("mount", container))
+
+    def _import_micromamba(self) -> None:
+        container = self._buildah("from", "scratch")
+        self._buildah("copy", container, Path(shutil.which("micromamba")).resolve(),
+                      "/bin/micromamba")
+        self._buildah("copy", container, CERTIFICATES, CERTIFICATES)
+        self._buildah("commit", "--rm", container, f"docker.io/{MICROMAMBA}")
 
     def _import_base(self) -> None:
         container = self._buildah("from", "scratch")
@@ -178,6 +191,7 @@ class Containers(unittest.TestCase):
     def setUp(self) -> None:
         require_mmdebstrap()
         packages.require("buildah", "buildah")
+        packages.require("micromamba", "micromamba")
         import yaml  # pylint: disable=import-outside-toplevel
         self.services = yaml.safe_load((ROOT / "contrib/compose.yaml").read_bytes())["services"]
         self.directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
@@ -267,7 +281,10 @@ class Containers(unittest.TestCase):
 
     def test_the_image_runs_closed_clusters_that_begin_only_on_request(self) -> None:
         """This is one test, because building the image takes long."""
-        self.assertFalse((self.image.root / "usr/bin/g++").exists())
+        for tool in ("usr/bin/g++", "usr/bin/micromamba", "opt/tools"):
+            self.assertFalse((self.image.root / tool).exists(), tool)
+        self.assertNotRegex(subprocess.check_output(
+            ["readelf", "--dynamic", self.image.root / "usr/bin/ticketd"], text=True), "R(UN)?PATH")
         self.assertTrue(list(self.image.root.glob("usr/lib/*/gconv/CP1252.so")),
                         "--encoding needs the gconv modules")
         self.check_compose()

@@ -16,7 +16,7 @@ NEWEST = (Path(__file__).resolve().parents[3] / "build/newest").resolve()
 NEWEST_POSTGRESQL = NEWEST.with_name("newest-postgresql")
 NEWEST_GO = Path(__file__).resolve().parents[3] / "build/newest-go"
 RUNS_IN_NEWEST = Path(sys.prefix).resolve() == NEWEST
-FROM_CONDA_FORGE = {"actionlint", "helm", "the newest go", "the newest postgres",
+FROM_CONDA_FORGE = {"actionlint", "helm", "micromamba", "the newest go", "the newest postgres",
                     "the newest python"}
 
 
@@ -25,6 +25,8 @@ def absent(*packages):
     needs = f"these tests need {' and '.join(packages)}"
     if FROM_CONDA_FORGE.issuperset(packages) and not shutil.which("micromamba"):
         return f"{needs} from conda-forge: install micromamba"
+    if "nodejs" in packages:  # Debian's package is too old
+        return f"{needs}: get it from scripts/install-tools, and run scripts/setup"
     return f"{needs}: run scripts/setup"
 
 
