@@ -60,7 +60,12 @@ foreach(program ticketd ticketd-portable)
     # Debian's libstdc++ is older than the compiler. The program has a private copy of the new one,
     # so that it runs where the compiler is not installed.
     target_link_options(${program} PRIVATE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
+    # That copy formats floats with functions that Debian 12's libgcc_s lacks, so they are linked in
+    # too. The unwinder stays shared with Debian's C++ libraries.
+    set(CMAKE_CXX_STANDARD_LIBRARIES "-l:libstdc++.a -lgcc")
   endif()
+  # CPack names the debug symbols by the build ID, which only some builds of GCC add by default.
+  target_link_options(${program} PRIVATE LINKER:--build-id)
 endforeach()
 # For package/tarball.cmake, which puts its libraries there. They find each other in the same way, which takes
 # the older kind of entry.

@@ -35,6 +35,10 @@ endforeach()
 foreach(library ${libraries})
   file(REAL_PATH ${library} real)
   execute_process(COMMAND dpkg -S ${real} OUTPUT_VARIABLE owner ERROR_QUIET)
+  # A newer GCC may have replaced Debian's runtime with its own, which has the same license.
+  if(NOT owner AND real MATCHES "/lib(stdc\\+\\+|gcc_s)\\.so")
+    set(owner libstdc++6)
+  endif()
   if(NOT owner)  # /usr/lib and /lib are one directory, and some packages name the other
     string(REGEX REPLACE "^/usr" "" real ${real})
     execute_process(COMMAND dpkg -S ${real} OUTPUT_VARIABLE owner COMMAND_ERROR_IS_FATAL ANY)
