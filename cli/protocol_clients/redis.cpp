@@ -34,7 +34,7 @@ Parsed take_reply(std::string_view& input, RedisReply& reply, int depth) {
   if (depth > kDepthMax) return Parsed::kMalformed;
   if (input.empty()) return Parsed::kNeedMore;
   reply.type = input.front();
-  if (std::string_view("+-:$*").find(reply.type) == std::string_view::npos) {
+  if (!std::string_view("+-:$*").contains(reply.type)) {
     return Parsed::kMalformed;
   }
   Parsed parsed = take_line(input, reply.text);

@@ -113,7 +113,7 @@ bool is_decoration(std::string_view line) {
   while (!line.empty()) {
     // Box-drawing characters are U+2500 to U+257F.
     const bool is_box = line.starts_with("\xe2\x94") || line.starts_with("\xe2\x95");
-    if (!is_box && std::string_view("-=+|:,; \t").find(line.front()) == std::string_view::npos) {
+    if (!is_box && !std::string_view("-=+|:,; \t").contains(line.front())) {
       return false;
     }
     line.remove_prefix(std::min<std::size_t>(is_box ? 3 : 1, line.size()));
