@@ -32,13 +32,12 @@ void LinkTrial::follow() {
   if (deposed_ && awaits_successor(now)) return;
   deposed_.reset();
   if (run_ && is_over(now)) {
+    if (!run_->majority_took) congested_at_ = now;
     run_.reset();
     after_run_.begin(now);
   }
-  if (const auto leader = context_.node.leader()) {
-    const raft::Micros lateness = links_.lateness(*leader, peers_.report_interval());
-    if (lateness >= context_.node.election_timeout() / 4) begin(now);
-  }
+  follow_congestion(now);
+  if (const auto leader = context_.node.leader(); leader && is_late(*leader)) begin(now);
   if (run_ && now >= run_->next_check) {
     run_->next_check = now + context_.options.raft.heartbeat_interval;
     if (run_->majority_took && run_->to_leader == Run::Padding::kUnsent) send_padding(run_->leader);
@@ -59,10 +58,29 @@ std::optional<raft::Time> LinkTrial::next_deadline() const {
 
 void LinkTrial::join() { context_.host.leads() ? report_() : begin(context_.now()); }
 
+bool LinkTrial::is_late(raft::MemberId member) const {
+  return links_.lateness(member, peers_.report_interval()) >= context_.node.election_timeout() / 4;
+}
+
+/// Waits for two intervals, so that the reports of both ends have left the padding behind.
+void LinkTrial::follow_congestion(raft::Time now) {
+  if (!congested_at_) return;
+  const auto is_punctual = [this](const raft::Member& member) {
+    return member.voter && member.id != context_.node.leader() &&
+           (member.id == context_.self() || !is_late(member.id));
+  };
+  if (std::cmp_less(std::ranges::count_if(context_.members().members(), is_punctual),
+                    context_.members().quorum_size())) {
+    congested_at_ = now;
+  } else if (now - *congested_at_ >= 2 * peers_.report_interval()) {
+    congested_at_.reset();
+  }
+}
+
 void LinkTrial::begin(raft::Time now) {
   const auto leader = context_.node.leader();
   const raft::Configuration& members = context_.members();
-  if (run_ || after_run_.lasts(now) || after_deposing_.lasts(now) || !leader ||
+  if (run_ || congested_at_ || after_run_.lasts(now) || after_deposing_.lasts(now) || !leader ||
       !links_.has_echoed(*leader, context_.began + 1) || !members.is_voter(context_.self()) ||
       members.voter_count() == members.quorum_size()) {
     return;
@@ -148,6 +166,7 @@ void LinkTrial::check_invariants(raft::Time now) const {
   ENSURE(doubted_ == raft::Term(0) || deposed_ || (run_ && run_->term == doubted_));
   ENSURE_LE(deposed_at_, now);
   if (!run_) return;
+  ENSURE(!congested_at_);
   ENSURE_LE(run_->term, context_.node.current_term());
   ENSURE_LE(run_->began, run_->next_check);
   ENSURE_LE(run_->began + run_->majority_took.value_or(0), now);

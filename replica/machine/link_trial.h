@@ -53,6 +53,8 @@ class LinkTrial {
     std::optional<raft::Micros> majority_took{};
   };
 
+  bool is_late(raft::MemberId member) const;
+  void follow_congestion(raft::Time now);
   void begin(raft::Time now);
   void send_padding(raft::MemberId member);
   bool is_over(raft::Time now) const;
@@ -67,6 +69,9 @@ class LinkTrial {
   const std::function<void()> report_;
   std::optional<Run> run_;
   Backoff after_run_, after_deposing_;
+  /// Set after a run whose padding has not reached a majority, until the other followers' reports
+  /// are punctual. That padding may still fill thin links, and would cause the next run forever.
+  std::optional<raft::Time> congested_at_;
   /// The term of the doubted leader, or 0. Doubts last only during a run, or while deposing.
   raft::Term doubted_;
   std::optional<raft::MemberId> deposed_;

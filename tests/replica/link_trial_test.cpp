@@ -87,6 +87,22 @@ TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links")
   CHECK(network.paddings > 0);
 }
 
+TEST_CASE_FIXTURE(Trials, "padding that holds up the reports on all links causes no more padding") {
+  network.padding_delay = [](std::uint64_t, std::uint64_t) { return 60 * kSecond; };
+  network.hides_reports = true;
+  world.run_for(10 * kSecond);
+  REQUIRE(network.paddings > 0);
+  network.paddings = 0;
+  world.run_for(30 * kSecond);
+  CHECK(network.paddings == 0);
+
+  network.hides_reports = false;
+  slow_down_node(0);
+  world.run_for(5 * kSecond);
+  slow_down_node(1);
+  CHECK(elects());
+}
+
 TEST_CASE_FIXTURE(Trials, "a lasting majority of doubts waits longer, but not forever") {
   make_one_follower_doubt();
   network.hides_reports = true;
