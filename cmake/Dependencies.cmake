@@ -1,6 +1,10 @@
 # Every third-party library. scripts/setup installs them.
 include(FindPackageHandleStandardArgs)
 
+# A GCC that was configured for an old glibc, as conda-forge's is, lets condition variables wait by
+# the wall clock. A clock that is set back would then delay flushes, checkpoints and lock renewals.
+add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
+
 find_package(Threads REQUIRED)
 find_package(Asio REQUIRED)
 find_package(LMDB 0.9 EXACT REQUIRED)  # store/lmdb/pages.cpp knows only this layout of pages

@@ -8,7 +8,7 @@ import time
 
 from support import redis_client
 from support.harness import ProcessTest, main, wait_until
-from support.http_client import curl
+from support.http_client import curl, ticket
 from support.shim import Shim
 
 WRONG_BY_S = 3 * 86_400
@@ -61,6 +61,17 @@ class OneClock(ProcessTest):
         restarted = time.time()
         wait_until(lambda: (self.cluster.members()[3]["verified_s"] or 0) > restarted,
                    "a verification with the true time")
+
+    def test_no_thread_waits_by_the_wall_clock(self):
+        def checkpoints():
+            metrics = curl(self.node.url + "metrics").text
+            return int(re.search(r"checkpoint_duration_seconds_count (\d+)", metrics)[1])
+        # The kernel keeps the true time, so a deadline by this clock would be days away.
+        self.shim.shift_wall_clock(WRONG_BY_S)
+        for _ in range(3):
+            before = checkpoints()
+            ticket(self.cluster[1])
+            wait_until(lambda before=before: checkpoints() > before, "a checkpoint")
 
     def test_a_node_without_a_majority_still_tells_the_time(self):
         self.cluster.kill()
