@@ -25,8 +25,10 @@ struct ServiceFixture : ServerFixture {
     series_api.ask = [this](const series::Request& find, const series::Done& its_done) {
       CHECK(running.empty());
       const std::string reference = std::get<series::Find>(find).references.at(0);
-      lookups.emplace_back(
-          [=] { its_done(series::Outcome{.documents = {{.number = 1, .text = reference}}}); });
+      lookups.emplace_back([=] {
+        its_done(series::Outcome{.series = {series::Summary{}},
+                                 .documents = {{.number = 1, .text = reference}}});
+      });
     };
   }
 
