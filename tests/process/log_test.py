@@ -116,6 +116,9 @@ class Readers(ProcessTest):
 
     def test_the_reason_for_a_disk_failure_reaches_the_log_reader(self):
         self.start()
+        # Another thread stores the time of the first verification, and would log its failure too.
+        member = self.node.directory / "member"
+        wait_until(lambda: member.exists() and any(member.read_bytes()[-16:-8]), "that time")
         self.fail_the_disk()
         with open(self.reading, encoding="utf-8", closefd=False) as log:
             self.assertRegex(log.read().splitlines()[-1], "the disk failed: .*File too large")
