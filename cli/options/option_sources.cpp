@@ -158,7 +158,7 @@ std::string canonical(const OptionRow& row, const std::string& text) {
     if (number) return std::to_string(*number);
   }
   if (form == "TIME" && text.find_first_not_of("0123456789") < text.size() - 1) {
-    if (const auto time = parse_duration(text, {})) return std::to_string(time->count());
+    if (const auto time = parse_duration(text)) return std::to_string(time->count());
   }
   return text;
 }

@@ -13,6 +13,7 @@
 #include "cli/options/command_table.h"
 #include "cli/options/option_row.h"
 #include "net/serve/limits.h"
+#include "services/lock/request.h"
 
 namespace ticketd::cli {
 
@@ -318,10 +319,11 @@ inline constexpr OptionRow kOptions[] = {
      "do not wait: exit with code 75 if someone else holds the lock"},
     {kLocking, "wait", 0, "TIME", nullptr, kNoField,
      "exit with code 75 if the lock cannot be taken within this time [no limit]"},
-    {kLocking, "hold", 0, "TIME", "0", FIELD(lock.hold),
-     "keep the lock for at least this long, up to 30d, even if the command ends sooner. This keeps "
+    {kLocking, "hold", 0, "TIME", "0", FIELD(lock.hold, .most = lock::kTtlMsMax / 1000),
+     "keep the lock for at least this long, 0s to 30d, even if the command ends sooner. This keeps "
      "a machine with a slow clock from repeating a scheduled job"},
-    {kLocking, "time_to_live", 0, "TIME", "30s", FIELD(lock.ttl, .least = 1),
+    {kLocking, "time_to_live", 0, "TIME", "30s",
+     FIELD(lock.ttl, .least = 1, .most = lock::kTtlMsMax / 1000),
      "the lock expires this long after its last renewal, 1s to 30d. The command keeps running "
      "through a cluster outage of up to half this time"},
     {kLocking, "text", 0, "TEXT", nullptr, FIELD(lock.text),

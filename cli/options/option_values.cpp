@@ -57,7 +57,7 @@ std::uint64_t Values::number(Option option) {
   const auto& [field, least, most, unit, choices, repeats] = option->accepts;
   const std::string_view form = option->value;
   if (form == "TIME") {
-    const auto time = parse_duration(text(option), std::chrono::seconds(least));
+    const auto time = parse_duration(text(option), least, most);
     return static_cast<std::uint64_t>(parsed(option, time).count()) * unit;
   }
   if (form == "S") {

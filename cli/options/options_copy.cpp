@@ -37,7 +37,7 @@ std::vector<copy::KindRule> kinds(Values& values) {
   for (const std::string& text : values.given.all("ttl")) {
     const std::size_t equals = text.rfind('=');
     const std::string time = equals == std::string::npos ? "" : text.substr(equals + 1);
-    const auto seconds = values.parsed("ttl", parse_duration(time, std::chrono::seconds(1)));
+    const auto seconds = values.parsed("ttl", parse_duration(time, 1));
     add("ttl", text.substr(0, equals), {false, std::chrono::milliseconds(seconds).count()});
   }
   for (const std::string& text : values.given.all("container")) add("container", text, {true, 0});

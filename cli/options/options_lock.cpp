@@ -23,12 +23,6 @@ LockCommand lock_command(Values& values, Target target) {
     values.wrong("--text: must be UTF-8, and at most " + std::to_string(lock::kTextBytesMax) +
                  " bytes long");
   }
-  for (const auto& [option, time] :
-       {std::pair(Option("time_to_live"), command.ttl), std::pair(Option("hold"), command.hold)}) {
-    if (time > std::chrono::milliseconds(lock::kTtlMsMax)) {
-      values.wrong(spelled(option) + ": must be at most 30d, not " + values.text(option));
-    }
-  }
   if (given.has("wait")) command.wait = std::chrono::seconds(values.number("wait"));
   if (given.flag("no_wait")) {
     if (command.wait) values.wrong("--no-wait cannot be combined with --wait");

@@ -179,13 +179,15 @@ std::string whole_range(std::uint64_t least, std::uint64_t most) {
 
 }  // namespace
 
-Result<std::chrono::seconds> parse_duration(std::string_view text, std::chrono::seconds least) {
-  constexpr std::chrono::seconds kMost = std::chrono::days(3650);
-  const auto seconds = in_range(whole_steps(text, kTimeUnits, kSecondNs),
-                                static_cast<std::uint64_t>(least.count()), kMost.count(),
-                                "whole seconds (as a number, or with ms, s, m, h or d), from " +
-                                    std::to_string(least.count()) + "s to 3650d",
-                                text);
+Result<std::chrono::seconds> parse_duration(std::string_view text, std::uint64_t least_s,
+                                            std::uint64_t most_s) {
+  constexpr std::uint64_t kDayS = 86'400;
+  const std::uint64_t most_days = std::min<std::uint64_t>(most_s / kDayS, 3650);
+  const auto seconds =
+      in_range(whole_steps(text, kTimeUnits, kSecondNs), least_s, most_days * kDayS,
+               "whole seconds (as a number, or with ms, s, m, h or d), from " +
+                   std::to_string(least_s) + "s to " + std::to_string(most_days) + "d",
+               text);
   if (!seconds) return seconds.error();
   return std::chrono::seconds(*seconds);
 }

@@ -44,8 +44,10 @@ Result<std::string> parse_site(std::string_view text);
 // Each of the next functions parses a time or a size from `least` to `most`. The text is a bare
 // number, or has units, as in "1.5s", "1h30m" and "10 GB". Values are never rounded.
 
-/// Parses whole seconds, up to ten years. A bare number means seconds.
-Result<std::chrono::seconds> parse_duration(std::string_view text, std::chrono::seconds least);
+/// Parses whole seconds. A bare number means seconds. The upper limit is rounded down to whole
+/// days, and is never more than ten years.
+Result<std::chrono::seconds> parse_duration(std::string_view text, std::uint64_t least_s = 0,
+                                            std::uint64_t most_s = UINT64_MAX);
 
 /// Parses a time with up to nine decimal places. A bare number, such as "0.25", means seconds.
 Result<std::chrono::nanoseconds> parse_seconds(std::string_view text,

@@ -100,7 +100,10 @@ TEST_CASE("the help states the accepted range of every option that has limits") 
     const std::uint64_t unit = std::string_view(row.value) == "S" ? load::kSecond : 1;
     const std::string least =
         accepts.least < unit && accepts.least > 0 ? "0.001" : std::to_string(accepts.least / unit);
-    const std::string range = " " + least + " to " + std::to_string(accepts.most / unit);
+    const std::string range =
+        std::string_view(row.value) == "TIME"
+            ? " " + least + "s to " + std::to_string(accepts.most / 86'400) + "d"
+            : " " + least + " to " + std::to_string(accepts.most / unit);
     const std::string text = std::string(row.text) + " ";
     CAPTURE(text);
     const std::size_t at = text.find(range);
