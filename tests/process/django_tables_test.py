@@ -72,6 +72,8 @@ for Invoice.series in (Series("plain"), Series("dated", format="é{day}.{number}
     call_command("ticketd", "job")
     for date in ["2025-01-01"] * 11 + ["2024-03-31"] * 9 + ["2024-04-01"]:
         Invoice(date=date).issue()
+    in_upper_case = f"É01.{Invoice.objects.count()}/24"
+    Invoice.objects.bulk_create([Invoice(date="2024-04-01", number=in_upper_case)])
     print(*(Invoice(date=datetime.date(year, 1, 1)).newest_number() for year in (2024, 2026)))
 """
 
@@ -110,7 +112,13 @@ class Tables(DjangoProject):
 
 class OtherDatabases(DjangoProject):
     def test_mariadb_finds_the_newest_number_without_the_indexes(self):
-        socket = self.enterContext(mariadb())
+        self.check_mariadb("utf8mb4")
+
+    def test_mariadb_finds_the_newest_number_in_another_character_set(self):
+        self.check_mariadb("latin1")
+
+    def check_mariadb(self, character_set):
+        socket = self.enterContext(mariadb(character_set))
         self.node.start()
         self.append("settings.py", f'{ON_MARIADB}DATABASES["default"]["HOST"] = {socket!r}\n')
         self.append("shop/models.py", MODEL)

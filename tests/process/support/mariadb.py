@@ -15,7 +15,7 @@ PROGRAM = "/usr/sbin/mariadbd"
 
 
 @contextlib.contextmanager
-def mariadb():
+def mariadb(character_set="utf8mb4"):
     """Yields the path of the server's socket. It accepts any user."""
     require(PROGRAM, "mariadb-server-core")
     if not importlib.util.find_spec("pymysql"):
@@ -28,7 +28,7 @@ def mariadb():
         server = stack.enter_context(subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", PROGRAM, "--no-defaults", f"--datadir={directory}",
              f"--socket={socket}", "--skip-networking", "--skip-grant-tables", "--user=root",
-             "--innodb-log-file-size=4M", "--character-set-server=utf8mb4"],
+             "--innodb-log-file-size=4M", f"--character-set-server={character_set}"],
             stderr=stack.enter_context(log.open("w"))))
         stack.callback(server.kill)
         isolation.started.add(server.pid)

@@ -26,7 +26,7 @@ from collections.abc import Collection, Sequence
 from typing import Any
 
 from django.db import connections
-from django.db.models import Case, CharField, DecimalField, F, Func, When
+from django.db.models import Case, CharField, DecimalField, F, Func, Q, When
 from django.db.models.functions import Cast, Length, Substr
 
 from ticketd.django.guard import VENDORS
@@ -181,13 +181,16 @@ def _last(table: Any, index: Columns, key: str, pattern: str, order: Any = None)
     """Returns the last number in the index that has this key, and matches the pattern. In other
     databases, the pattern alone selects the rows, and `order` replaces that of the index."""
     first, *others = map(column, index)
-    if connections[table.db].vendor in VENDORS:
+    vendor = connections[table.db].vendor
+    if vendor in VENDORS:
         table = table.alias(ticketd_key=first).filter(ticketd_key=key)
     elif order:
         others = [order]
+    # MariaDB's `regex` compares bytes, and those of a column need not be UTF-8.
+    fits = Q(number__iregex=f"(?-i){pattern}") if vendor == "mysql" else Q(number__regex=pattern)
     # PostgreSQL would expect a bare pattern to match few rows, and so read and sort all of them.
     # It expects almost no value to be null.
-    match = Case(When(number__regex=pattern, then="number"))
+    match = Case(When(fits, then="number"))
     numbers = (table.alias(ticketd_match=match).filter(ticketd_match__isnull=False)
                .order_by(*(each.desc() for each in others)).values_list("number", flat=True))
     return numbers.first() or ""
