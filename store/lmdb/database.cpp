@@ -7,6 +7,7 @@
 #include <new>
 
 #include "base/check.h"
+#include "base/key_order.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -77,7 +78,7 @@ std::optional<std::string_view> Transaction::get(Table table, std::string_view k
     return std::nullopt;
   }
   check(code, "reading the database");
-  return std::string_view(static_cast<const char*>(found.mv_data), found.mv_size);
+  return view_of(found);
 }
 
 MDB_stat Transaction::stat(Table table) const {
@@ -129,6 +130,11 @@ WriteTransaction::~WriteTransaction() {
 Table WriteTransaction::open_table(const char* name) {
   Table table = 0;
   check(mdb_dbi_open(transaction_, name, MDB_CREATE, &table), "opening a table of the database");
+  // This is LMDB's default order, without its call of memcmp(). Other readers need not set it.
+  const auto compare = [](const MDB_val* left, const MDB_val* right) {
+    return compare_keys(view_of(*left), view_of(*right));
+  };
+  check(mdb_set_compare(transaction_, table, compare), "opening a table of the database");
   return table;
 }
 

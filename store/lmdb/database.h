@@ -14,6 +14,10 @@ namespace ticketd::store {
 
 class Seal;
 
+inline std::string_view view_of(const MDB_val& value) {
+  return {static_cast<const char*>(value.mv_data), value.mv_size};
+}
+
 /// Thrown if an LMDB call fails. Never escapes from store/.
 class DatabaseError : public std::runtime_error {
  public:
@@ -116,17 +120,14 @@ class Cursor {
   /// Moves to the first record whose key is at least `key`.
   bool seek(std::string_view key);
 
-  std::string_view key() const { return view(key_); }
-  std::string_view value() const { return view(value_); }
+  std::string_view key() const { return view_of(key_); }
+  std::string_view value() const { return view_of(value_); }
   /// Like WriteTransaction::put(), but faster if the key is on the same page as the previous one.
   void put(std::string_view key, std::string_view value);
   /// Removes the current record. The next call of next() moves to the record after it.
   void remove();
 
  private:
-  static std::string_view view(const MDB_val& value) {
-    return {static_cast<const char*>(value.mv_data), value.mv_size};
-  }
   bool move(MDB_cursor_op operation);
 
   MDB_cursor* cursor_ = nullptr;
