@@ -21,10 +21,12 @@ namespace ticketd::store {
 
 /// Returns nullopt at the end of the input, or if the input is malformed (see ByteReader::ok()).
 [[gnu::always_inline]] inline std::optional<Change> read_change(ByteReader& in) {
-  if (in.remaining() == 0) return std::nullopt;
-  Change change{in.bytes(in.varint()), std::nullopt};
-  if (const std::size_t size = in.varint(); size != 0) change.value = in.bytes(size - 1);
-  return in.ok() ? std::optional(change) : std::nullopt;
+  std::optional<Change> change;  // filled in place, because a copy would wait for the stores
+  if (in.remaining() == 0) return change;
+  change.emplace().key = in.bytes(in.varint());
+  if (const std::size_t size = in.varint(); size != 0) change->value = in.bytes(size - 1);
+  if (!in.ok()) change.reset();
+  return change;
 }
 
 /// Points at one of the changes that are known to be well formed. Checks nothing, and is therefore
