@@ -66,7 +66,8 @@ bool LinkTrial::is_late(raft::MemberId member) const {
 void LinkTrial::follow_congestion(raft::Time now) {
   if (!congested_at_) return;
   const auto is_punctual = [this](const raft::Member& member) {
-    return member.voter && member.id != context_.node.leader() &&
+    // A member that has never reported does not count as late, so it must also be present.
+    return member.voter && member.id != context_.node.leader() && peers_.is_present(member.id) &&
            (member.id == context_.self() || !is_late(member.id));
   };
   if (std::cmp_less(std::ranges::count_if(context_.members().members(), is_punctual),

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "replica/machine/link_trial.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -25,6 +26,13 @@ struct Trials : Three {
   }
   void slow_down_node(std::uint64_t id) {
     slow_down([id](std::uint64_t from, std::uint64_t /*to*/) { return from == id; });
+  }
+  /// Lets a trial end before any of its padding has arrived. No reports arrive either.
+  void congest_all_links() {
+    network.padding_delay = [](std::uint64_t, std::uint64_t) { return 60 * kSecond; };
+    network.hides_reports = true;
+    world.run_for(10 * kSecond);
+    REQUIRE(network.paddings > 0);
   }
   /// Waits until node 3, and no other, doubts the leader.
   void make_one_follower_doubt() {
@@ -88,17 +96,29 @@ TEST_CASE_FIXTURE(Trials, "a leader stays if no majority has much faster links")
 }
 
 TEST_CASE_FIXTURE(Trials, "padding that holds up the reports on all links causes no more padding") {
-  network.padding_delay = [](std::uint64_t, std::uint64_t) { return 60 * kSecond; };
-  network.hides_reports = true;
-  world.run_for(10 * kSecond);
-  REQUIRE(network.paddings > 0);
+  SUBCASE("all voters run") {}
+  SUBCASE("one follower has never heard from the other") {
+    crash(2);
+    crash(3);
+    restart(3);
+    world.run_for(2 * kSecond);
+    REQUIRE(await_leader() == 1);
+  }
+  congest_all_links();
   network.paddings = 0;
+  ask(3, net::ServiceCall{LinkTrial::kService, "padding that arrives late"});
   world.run_for(30 * kSecond);
   CHECK(network.paddings == 0);
+}
 
+TEST_CASE_FIXTURE(Trials, "a slow leader is replaced once the followers' links have recovered") {
+  congest_all_links();
   network.hides_reports = false;
-  slow_down_node(0);
-  world.run_for(5 * kSecond);
+  SUBCASE("the leader's links recover too, for a while") {
+    slow_down_node(0);
+    world.run_for(5 * kSecond);
+  }
+  SUBCASE("the leader's links stay slow") {}
   slow_down_node(1);
   CHECK(elects());
 }
