@@ -51,6 +51,17 @@ TEST_CASE("short and long changes have the same encoding") {
   }
 }
 
+TEST_CASE("a change that is cut off anywhere is not read") {
+  for (const Change& change : {Change{"key", "value"}, Change{"key", std::nullopt}}) {
+    ByteWriter written;
+    write_change(written, change);
+    for (std::size_t bytes = 0; bytes <= written.size(); ++bytes) {
+      ByteReader in(written.view().substr(0, bytes));
+      CHECK(read_change(in).has_value() == (bytes == written.size()));
+    }
+  }
+}
+
 TEST_CASE("a full key filter has every member, and reports fewer than 1 % of absent keys") {
   constexpr int kKeys = 20'000;
   KeyFilter filter(kKeys);
