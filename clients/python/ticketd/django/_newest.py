@@ -181,13 +181,14 @@ def _last(table: Any, index: Columns, key: str, pattern: str, order: Any = None)
     """Returns the last number in the index that has this key, and matches the pattern. In other
     databases, the pattern alone selects the rows, and `order` replaces that of the index."""
     first, *others = map(column, index)
-    vendor = connections[table.db].vendor
-    if vendor in VENDORS:
+    connection = connections[table.db]
+    if connection.vendor in VENDORS:
         table = table.alias(ticketd_key=first).filter(ticketd_key=key)
     elif order:
         others = [order]
     # MariaDB's `regex` compares bytes, and those of a column need not be UTF-8.
-    fits = Q(number__iregex=f"(?-i){pattern}") if vendor == "mysql" else Q(number__regex=pattern)
+    is_mariadb = connection.vendor == "mysql" and connection.mysql_is_mariadb
+    fits = Q(number__iregex=f"(?-i){pattern}") if is_mariadb else Q(number__regex=pattern)
     # PostgreSQL would expect a bare pattern to match few rows, and so read and sort all of them.
     # It expects almost no value to be null.
     match = Case(When(fits, then="number"))
