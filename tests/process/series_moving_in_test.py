@@ -95,7 +95,10 @@ class MovingIn(SeriesTest):
         file.write_bytes((shape.above + text.getvalue() + shape.below).encode(shape.encoding))
         return file
 
-    def suggestions(self, file, *options):
+    def suggestions(self, invoices, shape):
+        """Tries to import an export of the invoices. Returns the commands that ticketd suggests."""
+        file = self.export(invoices, shape)
+        options = ["--encoding", "cp1252"] * (shape.encoding == "cp1252")
         error = self.assert_exit(1, self.series(self.node, "import", file, *options)).err
         error = error.replace("date=TITLE", "date=Date#1")  # the user's choice among equals
         return [shlex.split(each) for each in re.findall(r"^  ticketd (.*)$", error, re.M)]
@@ -111,9 +114,7 @@ class MovingIn(SeriesTest):
             invoices = self.old_system()
             wrong_orders = {"ymd", "dmy" if "{d:%m" in shape.lines[0] else "mdy"}
             with self.noting(f"{shape.header[-80:]}, {invoices}"):
-                file = self.export(invoices, shape)
-                options = ["--encoding", "cp1252"] * (shape.encoding == "cp1252")
-                [command] = [each for each in self.suggestions(file, *options)
+                [command] = [each for each in self.suggestions(invoices, shape)
                              if wrong_orders.isdisjoint(each)]
                 said = self.assert_exit(0, ticketd(*command), "columns used").err
                 self.assertEqual([(each.text, str(each.day), each.is_void) for each in invoices],
@@ -144,7 +145,7 @@ class MovingIn(SeriesTest):
         step = self.random.choice(("import", "import", "continue", "continue", "start", "delete"))
         if step == "import":
             listed = self.random.choice((invoices, invoices[:-1], invoices[::2], [some]))
-            commands = self.suggestions(self.export(listed, self.random.choice(SHAPES)))
+            commands = self.suggestions(listed, self.random.choice(SHAPES))
             ticketd(*self.random.choice(commands), "--yes")
         elif step == "continue":
             period = self.random.choice((some, some, invoices[0])).period
