@@ -1,9 +1,10 @@
 // When followers replace a leader whose network is slow.
+#include "replica/machine/link_trial.h"
+
 #include <doctest/doctest.h>
 
 #include <cstdint>
 
-#include "replica/machine/link_trial.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
