@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include <latch>
+#include <future>
 #include <thread>
 
 #include "tests/net/tls/authority.h"
@@ -48,10 +48,10 @@ TEST_CASE("each step of a handshake delivers its result on the event loop") {
 
 TEST_CASE("a handshake step is skipped if its result is no longer wanted") {
   const auto context = Context::for_members(*parse_cluster_keys(new_cluster_key(), "cluster.key"));
-  std::latch posted(1);
+  std::promise<void> posted;  // the thread sanitizer cannot see the wait of a std::latch
   Handshakes handshakes([&](const std::function<void()>& job) {
     job();
-    posted.count_down();
+    posted.set_value();
   });
   std::string done;
   handshakes.take(
@@ -60,7 +60,7 @@ TEST_CASE("a handshake step is skipped if its result is no longer wanted") {
   handshakes.take(
       Channel::accept(context), "", [&](const Handshakes::Step&) { done += "there"; },
       [] { return true; });
-  posted.wait();
+  posted.get_future().wait();
   CHECK(done == "there");
 }
 
@@ -69,13 +69,12 @@ TEST_CASE("handshakes of members run before those of clients without a key") {
   const auto keyed = Context::for_members(*parse_cluster_keys(new_cluster_key(), "cluster.key"));
   const auto clients = *Context::for_clients({authority.issue({"DNS:a.example"}), "", ""});
   const Pair caller(clients, *Context::for_callers(authority.file()), "a.example");
-  std::latch all_wait(1);
-  std::latch posted(3);
+  std::promise<void> all_wait, all_posted;
+  std::string came;
   Handshakes handshakes([&](const std::function<void()>& job) {
     job();
-    posted.count_down();
+    if (came.size() == 3) all_posted.set_value();
   });
-  std::string came;
   const auto take = [&](const std::string& received, char name, std::function<bool()> wanted) {
     handshakes.take(
         Channel::accept(keyed, clients), received,
@@ -87,13 +86,13 @@ TEST_CASE("handshakes of members run before those of clients without a key") {
         std::move(wanted));
   };
   take("", 'a', [&] {
-    all_wait.wait();
+    all_wait.get_future().wait();
     return true;
   });
   take(caller.dialer.to_send, 'c', {});
   take("", 'm', {});
-  all_wait.count_down();
-  posted.wait();
+  all_wait.set_value();
+  all_posted.get_future().wait();
   CHECK(came == "amc");
 }
 
