@@ -191,10 +191,14 @@ void ConvergenceChecks::check_isolated_successor() {
   simulation_.network.client_call(leader, call, timeout, [](const auto&) {});
   simulation_.run_for(timeout);
   for (const Cut& cut : cuts) simulation_.network.heal(cut.from, cut.to);
+  // Any node may win the election. A troubled one leads for as long as its faults are brief.
   const auto follows = [&] {
-    return successor.up() && has_serving_leader() &&
-           successor.replica().node().current_term() ==
-               simulation_.leader()->replica().node().current_term();
+    const Process* winner = simulation_.leader();
+    if (!successor.up() || winner == nullptr) return false;
+    const raft::Node& node = successor.replica().node();
+    return winner->replica().node().ready_to_serve() &&
+           node.current_term() == winner->replica().node().current_term() &&
+           node.leader() == winner->durable().member();
   };
   require(simulation_.run_until(follows, kSettleTime + kElectionTimeouts * timeout), "process ",
           successor.index(),
