@@ -32,7 +32,7 @@ AGES_S = (7_201, 7_199, 601, 599, 61, 59, 0)
 PAGE = 1_000  # the commands read this many records with one request
 RESUME_WARNINGS = ("may be outdated",  # the list is empty, or lacks known numbers
                    "cannot be undone",  # too many numbers would be lost, or a period would begin
-                   "listed twice", "is not paused")
+                   "listed twice", "is not paused", "voids numbers")
 
 
 class CheckAndResume(ProcessTest):
@@ -60,13 +60,15 @@ class CheckAndResume(ProcessTest):
                   time_s=self.now_s - AGES_S[0])
         self.take_and_void_at_each_age(registers)
         self.restore(registers)
-        # `resume` distrusts a list that lacks just the last number. Random lists seldom do that.
+        # `resume` also asks about a list that only lacks the last number, or only voids it. Random
+        # lists are seldom so close to the register.
         for register in registers:
             issued = sorted(Line(number, entry.reference) for number, entry
                             in register.entries.items() if entry.state == "issued")
-            with self.noting(f"all but the last of {register.rows()[-30:]}"):
-                self.assert_resume(register, DocumentList(issued[:-1], has_state_column=True),
-                                   "--dry-run")
+            for documents in (DocumentList(issued[:-1], has_state_column=True),
+                              DocumentList(issued, has_state_column=True, voids=set(issued[-1:]))):
+                with self.noting(f"the end of {register.rows()[-30:]}, {documents.voids}"):
+                    self.assert_resume(register, documents, "--dry-run")
         for ignored_s, register in itertools.product(OPTIONS_BY_IGNORED_S, registers):
             documents = self.random_list(register)
             with self.noting(f"{ignored_s} s, {register.rows()[-30:]}, {documents.lines[-30:]}, "

@@ -133,7 +133,8 @@ class Register:
             "it would begin a period": any(self.next(each) == self.start
                                            for each in extended_periods),
             "it has a number twice": any(each.kind == "listed twice"
-                                         for each in self.differences(documents))}
+                                         for each in self.differences(documents)),
+            "it would void a number": self.new_voids(documents)}
         if self.is_paused:
             unused = self.unlisted(documents, "issued")
             voids = [] if documents.has_state_column else self.unlisted(documents, "void")
@@ -147,8 +148,7 @@ class Register:
                     Number(period, value) in unused and period not in extended_periods
                     for period, value in last.items())}
         else:
-            reasons["it would extend or void in a series that is not paused"] = (
-                added.keys() - self.entries.keys() or self.new_voids(documents))
+            reasons["it would extend a running series"] = added.keys() - self.entries.keys()
         return [reason for reason, applies in reasons.items() if applies]
 
     def resume(self, documents, now_s):
