@@ -32,6 +32,9 @@ class IssuedIds {
     return {};
   }
 
+  /// Requires a successful add() for this sequence.
+  std::uint64_t last(const std::string& sequence) const { return last_.at(sequence); }
+
  private:
   std::map<std::string, std::uint64_t> last_;
 };

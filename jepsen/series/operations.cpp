@@ -1,6 +1,7 @@
 #include "jepsen/series/operations.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <fstream>
 #include <functional>
@@ -18,8 +19,7 @@ constexpr std::chrono::seconds kStepTimeout(30);
 /// The clients get at least this many numbers before, during and after the time that is lost.
 constexpr std::size_t kNumbersPerStep = 30;
 constexpr std::size_t kPausedAnswersMin = 5, kBatchesPerMix = 4;
-/// The ranges of one step exceed the shortest distance of a recovery, so only an estimate skips
-/// them.
+/// The ranges of one step have over a million ids, so a jump by a small distance repeats some.
 constexpr std::uint64_t kRangesPerStep = 2, kIdsPerRange = 600'000;
 constexpr const char* kBusySequence = "ranges";
 constexpr const char* kQuietSequence = "singles";
@@ -343,7 +343,12 @@ Status OperatedWorkload::take_ids(std::uint32_t node, const std::string& sequenc
     return done && done->ending == Ending{};
   });
   if (!taken) return Error{taken.error().message + ": " + output};
-  return ids_.add(sequence, count, output);
+  if (Status added = ids_.add(sequence, count, output); !added) return added;
+  // `--forward clock` protects only sequences that have not outrun the clock.
+  return wait_until("the clock has passed the sequence " + sequence, [&] {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return std::cmp_greater(now / std::chrono::microseconds(1), ids_.last(sequence));
+  });
 }
 
 std::string OperatedWorkload::lost_sequence() const {

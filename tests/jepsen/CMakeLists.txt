@@ -35,6 +35,7 @@ else()  # these runs have few clients, so another test can run at the same time
   ticketd_test_needs_a_core(jepsen_run_short)
   jepsen_run_test(jepsen_site_returns usual SiteReturns)
   jepsen_run_test(jepsen_site_returns_long long SiteReturnsInAllWays)
+  jepsen_run_test(jepsen_disasters long Disasters)
 endif()
 
 add_executable(shim_program shim_program.cpp)

@@ -280,6 +280,16 @@ class SiteReturnsInAllWays(SiteTest):
         self.assertIn("- the new cluster fences its locks", out)
 
 
+class Disasters(RunTest):
+    def test_ids_grow_through_disasters_that_follow_each_other_at_once(self):
+        disasters = ["restore", "restore", "recover", "restore"]
+        code, out, err = self.run_program("--time", 1, "--nemesis", "none", "--network", "loopback",
+                                          "--workload", "series", "--nodes", 3,
+                                          "--disasters", ",".join(disasters))
+        self.assertEqual((0, ""), (code, err), out)
+        self.assertEqual(disasters, re.findall(r"(?m)^begin-(\w+): ", out))
+
+
 if __name__ == "__main__":
     PROGRAM = sys.argv.pop(1)
     unittest.main()
