@@ -20,6 +20,11 @@ namespace {
 /// Requests and outcomes are numbers. The outcome of a request is the request itself.
 class QueuesModel {
  public:
+  /// Adds requests until no further group fits.
+  void fill() {
+    while (queue_.room() >= Queue::kMaxGroup) add();
+  }
+
   void step() {
     now_ = now_ + random_.below(3);
     const std::uint64_t action = random_.below(100);
@@ -57,7 +62,9 @@ class QueuesModel {
     LogPosition place{};
   };
 
+  /// Like a Proposer, adds nothing to a queue that is full.
   void add() {
+    if (queue_.room() < Queue::kMaxGroup) return;
     const raft::Time deadline = now_ + random_.between(1, 60);
     const int group = last_id_;
     std::vector<int> requests;
@@ -79,7 +86,7 @@ class QueuesModel {
 
   /// An entry gets as many whole groups as fit. Sometimes a later term reuses the indexes.
   void propose() {
-    if (queue_.empty()) return;
+    if (queue_.empty() || in_flight_.room() < Queue::kMaxGroup) return;
     if (random_.chance(1, 6)) last_ = {applied_, raft::Term(last_.term.value + 1)};
     last_.index = std::max(last_.index, applied_) + 1;
     std::size_t end = 0;
@@ -144,7 +151,10 @@ class QueuesModel {
 
 TEST_CASE("each queued request gets the answer of a model, whatever happens to its entry") {
   QueuesModel model;
-  for (int step = 0; step < 5'000; ++step) model.step();
+  for (int step = 0; step < 5'000; ++step) {
+    if (step % 500 == 0) model.fill();
+    model.step();
+  }
 }
 
 }  // namespace
