@@ -62,6 +62,7 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
         self.is_paused = False
         self.closed_until = ""
         self.continued_empty = set()  # periods in which the other system had no numbers
+        self.shuts_before = {}  # by continued period: the oldest period that it leaves open
         self.is_format_unused = False  # True from a new format until it prints a number
 
     def has_had(self, given):
@@ -109,9 +110,7 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
     def is_before_migration(self, period):
         if self.definition.restart == "never" or period in (*self.registers, *self.continued_empty):
             return False
-        continued = [each for each, lines in self.registers.items()
-                     if lines[0]["state"] == "before"]
-        return period < max((*continued, *self.continued_empty), default="")
+        return period < max(self.shuts_before.values(), default="")
 
     def next_number(self, period):
         register = self.registers.get(period)
@@ -150,6 +149,11 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
         self.registers.pop(period, None)
         if period is None:
             self.highest = None
+        elif is_correction and last < self.definition.start:
+            self.shuts_before.pop(period, None)
+        else:  # periods stay open from the oldest one in which ticketd has issued a number
+            own = [each for each, lines in self.registers.items() if lines[-1]["state"] != "before"]
+            self.shuts_before.setdefault(period, min([period, *own]))
         if last < self.definition.start:
             (self.continued_empty.discard if is_correction else self.continued_empty.add)(period)
             if self.newest.get("period") == period:

@@ -175,6 +175,7 @@ class Series:
         series = self.all.setdefault(name, OneSeries(name, wanted))
         if wanted.restart != series.definition.restart:
             series.continued_empty.clear()
+            series.shuts_before.clear()
         series.definition = wanted
         if not series.has_issued() and not series.earlier:
             for period, (before,) in series.registers.items():
