@@ -148,7 +148,8 @@ BUGS = (
              "  std::erase_if(changed, [id](const Member& member) { return member.id == id; });\n"
              "  return with_members(std::move(changed));\n",
              "  std::erase_if(changed, [id](const Member& member) { return member.id == id; });\n"
-             "  return Configuration(std::move(changed));\n"),), mix("membership", operations=20)),
+             "  return Configuration(std::move(changed), kOldestLogFormat);\n"),),
+        mix("membership", operations=20)),
     Bug("full-cluster-forgotten", "a node forgets a cluster that may be open already", (
         Edit("replica/members/founding.cpp", "  if (newest.is_full()) return State::kFull;\n",
              "  if (newest.is_full()) return State::kClosed;\n"),), test="test_replica"),
