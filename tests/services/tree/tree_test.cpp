@@ -117,7 +117,8 @@ TEST_CASE("commits are announced only while another member has clients") {
 TEST_CASE("if many sessions expire together, each entry deletes a limited number of nodes") {
   Used used;
   const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
-  for (const std::uint32_t count : {kEphemeralsPerEntry / 2, kEphemeralsPerEntry + 1, 1U}) {
+  constexpr std::uint32_t kHalf = kEphemeralsPerEntry / 2;
+  for (const std::uint32_t count : {kHalf, kHalf + 1, kEphemeralsPerEntry + 1, 1U}) {
     REQUIRE(used.takes({encode(Write{used.open(), 1, 1, {}, std::vector<Change>(count, lock)})}));
     used.host.turn(used.tree);
   }
