@@ -23,7 +23,9 @@ constexpr Micros kSessionTimeout = 4'000'000;
 class IdleClient final : public tree::Client {
  public:
   /// Opens a session with kSessionTimeout.
-  explicit IdleClient(Process& member) : tree::Client(std::numeric_limits<std::uint64_t>::max()) {
+  explicit IdleClient(Process& member,
+                      std::uint64_t number = std::numeric_limits<std::uint64_t>::max())
+      : tree::Client(number) {
     member.on_loop(
         [this, &member] { member.service<tree::Tree>().open(*this, kSessionTimeout / 1'000); });
   }
@@ -67,13 +69,19 @@ Drills::Window window_of_session(const Simulation& simulation, Micros span) {
 
 void check_session_timing(Simulation& simulation, Drills& drills) {
   Process& member = drills.random_process();
-  IdleClient client(member);
+  // A member reports one of its sessions in any case, so it takes two to notice a lost ping.
+  IdleClient one(member);
+  IdleClient other(member, one.number() - 1);
   drills.await("a session is opened", {0, Drills::kAtOnce},
-               [&client] { return client.is_attached; });
+               [&] { return one.is_attached && other.is_attached; });
+  const auto is_any_lost = [&] { return one.is_lost || other.is_lost; };
   const auto ping_after = [&](Micros span) {
     simulation.run_for(span);
-    require(!client.is_lost, "drill: a client that pings in time loses its session");
-    member.on_loop([&] { member.service<tree::Tree>().heard(client); });
+    require(!is_any_lost(), "drill: a client that pings in time loses its session");
+    member.on_loop([&] {
+      member.service<tree::Tree>().heard(one);
+      member.service<tree::Tree>().heard(other);
+    });
   };
   drills.while_slow([&] {
     constexpr int kPings = 15;
@@ -83,8 +91,9 @@ void check_session_timing(Simulation& simulation, Drills& drills) {
   });
   ping_after(drills.random().between(kSessionTimeout / 4, kSessionTimeout / 2));
   drills.await("a silent session expires",
-               {Drills::shortest(kSessionTimeout * 5 / 4), kSessionTimeout * 3 / 2},
-               [&client] { return client.is_lost; });
+               {Drills::shortest(kSessionTimeout * 5 / 4), kSessionTimeout * 3 / 2}, is_any_lost);
+  drills.await("equally silent sessions expire together", {0, Drills::kAtOnce},
+               [&] { return one.is_lost && other.is_lost; });
 }
 
 void check_session_endings(Simulation& simulation, Drills& drills, const TreeAudit& audit) {
