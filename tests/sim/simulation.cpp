@@ -180,7 +180,7 @@ void Simulation::check_quorum(const Process& process) {
 void Simulation::check_leader(const Process& process) const {
   const raft::Node& node = process.replica().node();
   const Micros now = events.now();
-  if (node.role() != raft::Role::kLeader || process.paused() ||
+  if (node.role() != raft::Role::kLeader || !process.disk().writing() || process.paused() ||
       now - process.resumed_at() < kLate) {
     return;
   }
@@ -189,8 +189,7 @@ void Simulation::check_leader(const Process& process) const {
   // that a leader steps down sooner if the others can do without it.
   const Micros limit = std::max(timeout, knobs.request_timeout);
   const Micros written_since = std::max(process.disk().writing_since(), process.resumed_at());
-  require(!process.disk().writing() || now - written_since <= limit + limit / 16 + kLate,
-          "process ", process.index(),
+  require(now - written_since <= limit + limit / 16 + kLate, "process ", process.index(),
           " has not stepped down, although a disk write has been pending for ",
           now - process.disk().writing_since(), " us");
 }

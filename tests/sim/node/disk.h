@@ -59,7 +59,7 @@ class SimulatedDisk : public store::Disk {
   /// the membership must still survive.
   void cut_power();
   bool writing() const { return outstanding_.has_value(); }
-  Micros writing_since() const { return outstanding_->since; }
+  Micros writing_since() const { return outstanding_.value().since; }
   /// Returns true while the disk is reading data for followers.
   bool reads() const { return reader_.busy(); }
 
