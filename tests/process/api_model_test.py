@@ -7,6 +7,7 @@ What must hold: each reply, and the totals in /metrics and /status, are what the
 To add a case: add a request to an @operation in support/models/, or add an operation."""
 
 import inspect
+import itertools
 import json
 import re
 from collections import namedtuple
@@ -108,7 +109,8 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
 
     def random_operation(self, model, protocol):
         """Returns a method that has @operation, and one of its requests."""
-        offers = [(method, request) for method in vars(type(model)).values()
+        offers = [(method, request) for part in type(model).__mro__
+                  for method in vars(part).values()
                   for request in getattr(method, "requests", ()) if isinstance(request, protocol)]
         return self.random.choices(offers, [method.weight for method, _ in offers])[0]
 
@@ -165,10 +167,14 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             each.check_waiters()
         for name, holder in self.locks.holders.items():
             if holder.number.value is None:  # the first comparison sets it: see models.Learned
-                self.call_locks_as_root(client, Locks.show, name=name)
+                self.call_as_root(client, self.locks.show, name=name)
 
-    def call_locks_as_root(self, client, operation, **arguments):
-        call = Call(self.locks, operation, operation.requests[0], arguments, is_invalid=False)
+    @staticmethod
+    def call_as_root(client, method, **given):
+        """Checks the first request of a model's method. Arguments that are not given are None."""
+        _user, *names = inspect.signature(method).parameters
+        call = Call(method.__self__, method.__func__, method.requests[0],
+                    dict.fromkeys(names) | given, is_invalid=False)
         client.ask_http(ROOT.name, predict(ROOT, call))
 
     @staticmethod
@@ -221,8 +227,8 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         follower, = self.cluster.followers()
         leader = self.clients[self.cluster.leader()]
         for step in list(self.clients[follower].waiting.values()):  # their connections will end
-            self.call_locks_as_root(leader, Locks.leave_queue, name=step.arguments["name"],
-                                    owner=step.arguments["waiter"])
+            self.call_as_root(leader, self.locks.leave_queue, name=step.arguments["name"],
+                              owner=step.arguments["waiter"])
         self.check_new_holders(leader)
         self.clients[follower].close()
         self.assertEqual(0, follower.stop())
@@ -242,6 +248,23 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
             else:
                 self.restart_follower()
         self.check_all_nodes()
+
+    def test_three_years_are_used_or_continued_in_every_order(self):
+        """Random requests seldom give one series several continued periods."""
+        client = self.clients[self.cluster.leader()]
+        for number, (years, continues) in enumerate(itertools.product(
+                itertools.permutations(("2022", "2023", "2024")),
+                itertools.product((False, True), repeat=3))):
+            name = f"n{number}"
+            self.call_as_root(client, self.series.declare, name=name, template="{year}-{number}")
+            for year, is_continued in zip(years, continues):
+                with self.noting(f"{year} of {years}, of which {continues} are continued"):
+                    if is_continued:
+                        self.call_as_root(client, self.series.continue_period, name=name,
+                                          period=year, last=5)
+                    else:
+                        self.call_as_root(client, self.series.take, name=name, reference=year,
+                                          date=f"{year}-06-01")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The definition and the register of one series, for the model in series.py."""
+"""The definition and the register of one series."""
 
 import datetime
 import math
@@ -71,6 +71,15 @@ class OneSeries:  # pylint: disable=too-many-instance-attributes
                                given.applied_to(self.definition).maximum > self.definition.maximum)
         return any(given.applied_to(each) == each
                    for each in [self.definition, *(() if only_raises_maximum else self.earlier)])
+
+    def redefine(self, definition):
+        if definition.restart != self.definition.restart:
+            self.continued_empty.clear()
+            self.shuts_before.clear()
+        self.definition = definition
+        if not self.has_issued() and not self.earlier:
+            for period, (before,) in self.registers.items():
+                before["text"] = self.text(period, int(before["number"]))
 
     def fits(self, period):
         if length := PERIOD_LENGTHS[self.definition.restart]:
