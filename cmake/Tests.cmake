@@ -57,8 +57,11 @@ function(ticketd_add_test name)
   ticketd_find_tier(${arg_LABELS})
   list(REMOVE_ITEM arg_LABELS usual gate long)
   list(APPEND arg_LABELS ${tier})
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 900)  # this only ends a test that hangs
+  # These limits only end a test that hangs.
+  if(NOT arg_TIMEOUT AND TICKETD_SANITIZE)
+    set(arg_TIMEOUT 1800)
+  elseif(NOT arg_TIMEOUT)
+    set(arg_TIMEOUT 900)
   endif()
   list(APPEND arg_ENVIRONMENT TICKETD=${PROJECT_BINARY_DIR}/ticketd PYTHONHASHSEED=1)
   if(TICKETD_SANITIZE MATCHES "thread")
