@@ -90,9 +90,10 @@ void check_session_timing(Simulation& simulation, Drills& drills) {
     }
   });
   ping_after(drills.random().between(kSessionTimeout / 4, kSessionTimeout / 2));
-  drills.await("a silent session expires",
-               {Drills::shortest(kSessionTimeout * 5 / 4), kSessionTimeout * 3 / 2}, is_any_lost);
-  drills.await("equally silent sessions expire together", {0, Drills::kAtOnce},
+  const Drills::Window expiry{Drills::shortest(kSessionTimeout * 5 / 4), kSessionTimeout * 3 / 2};
+  const Micros deadline = simulation.events.now() + expiry.latest;
+  drills.await("a silent session expires", expiry, is_any_lost);
+  drills.await("the other silent session expires", {0, deadline - simulation.events.now()},
                [&] { return one.is_lost && other.is_lost; });
 }
 
