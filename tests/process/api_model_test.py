@@ -249,12 +249,12 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
                 self.restart_follower()
         self.check_all_nodes()
 
-    def test_three_years_are_used_or_continued_in_every_order(self):
-        """Random requests seldom give one series several continued periods."""
+    def test_four_years_are_used_or_continued_in_every_order(self):
+        # Random requests seldom give one series several continued periods.
         client = self.clients[self.cluster.leader()]
         for number, (years, continues) in enumerate(itertools.product(
-                itertools.permutations(("2022", "2023", "2024")),
-                itertools.product((False, True), repeat=3))):
+                itertools.permutations(("2021", "2022", "2023", "2024")),
+                itertools.product((False, True), repeat=4))):
             name = f"n{number}"
             self.call_as_root(client, self.series.declare, name=name, template="{year}-{number}")
             for year, is_continued in zip(years, continues):
