@@ -96,14 +96,20 @@ TEST_CASE_FIXTURE(ThreeWithClocks, "the last readings of the other clocks keep r
 }
 
 TEST_CASE_FIXTURE(ThreeWithClocks, "after each restart, a leader waits a moment for other clocks") {
-  for (const bool are_hidden : {true, false, true}) {
-    network.hides_reports = are_hidden;
+  // Without reports, a leader also waits for its search for other clusters. So only clocks that
+  // differ show that it waits for the time.
+  enum class Reports : std::uint8_t { kAgree, kDiffer, kHidden };
+  using enum Reports;
+  for (const Reports reports : {kHidden, kAgree, kDiffer, kAgree, kHidden}) {
+    network.hides_reports = reports == kHidden;
     for (std::uint64_t id = 1; id <= 3; ++id) crash(id);
+    set_error_s(1, reports == kDiffer ? -60 : 0);
+    set_error_s(3, reports == kDiffer ? 60 : 0);
     for (std::uint64_t id = 1; id <= 3; ++id) restart(id);
     const std::uint64_t leader = await_leader();
     const raft::Time elected = world.now();
     CHECK(std::holds_alternative<ticket::Done>(take(leader)));
-    CHECK((world.now() - elected > kSecond / 2) == are_hidden);
+    CHECK((world.now() - elected > kSecond / 2) == (reports != kAgree));
   }
 }
 
