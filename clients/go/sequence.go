@@ -172,13 +172,17 @@ func (s *Sequence) takeCached(count uint64) uint64 {
 func (s *Sequence) isLow() bool { return s.spare.count == 0 && 2*s.cached.count <= s.cacheSize }
 
 func (s *Sequence) prefetch() {
-	if err := s.fetchSpare(); err != nil {
+	err := s.fetchSpare()
+	if err != nil {
 		s.cluster.warn("cannot refill a cache of ids: %v", err)
 		time.Sleep(time.Second)
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.isPrefetching = false
+	s.isPrefetching = err == nil && s.isLow() // callers may have used the new ids already
+	if s.isPrefetching {
+		go s.prefetch()
+	}
 }
 
 func (s *Sequence) fetchSpare() error {

@@ -62,6 +62,13 @@ class _Cache:
     def is_low(self) -> bool:
         return not self._spare and 2 * (self._end - self._next) <= self.size
 
+    def keeps_prefetching(self) -> bool:
+        """If this returns False, the next take may start another thread."""
+        with self._guard:
+            if not self.is_low():
+                self._prefetcher = None
+            return self.is_low()
+
     def add(self, ids: range) -> None:
         with self._guard:
             self._spare = ids
@@ -128,9 +135,10 @@ class Supply:
 
     def _prefetch(self) -> None:
         try:
-            with self._sending:
-                if self._cache.is_low():
-                    self._cache.add(self._fetch(self._cache.size))
+            while self._cache.keeps_prefetching():  # callers may have used the new ids already
+                with self._sending:
+                    if self._cache.is_low():
+                        self._cache.add(self._fetch(self._cache.size))
         except Error as error:
             _log.warning("cannot refill a cache of ids: %s", error)
             pause(PREFETCH_PAUSE_SECONDS)

@@ -200,11 +200,17 @@ public final class Sequence {
       if (cachedCount < count) return 0;
       cachedFirst += count;
       cachedCount -= count;
+      prefetchIfLow();
+      return cachedFirst - count;
+    }
+  }
+
+  private void prefetchIfLow() {
+    synchronized (monitor) {
       if (!isPrefetching && isLow()) {
         Background.run(this::prefetch);
         isPrefetching = true;
       }
-      return cachedFirst - count;
     }
   }
 
@@ -220,11 +226,13 @@ public final class Sequence {
     } catch (TicketdException e) {
       Background.warn("cannot refill a cache of ids: " + e.getMessage());
       Thread.sleep(PREFETCH_PAUSE_MS);
+      return;
     } finally {
       synchronized (monitor) {
         isPrefetching = false;
       }
     }
+    prefetchIfLow(); // Callers may have used the new ids already.
   }
 
   private void fetchSpare() throws TicketdException, InterruptedException {
