@@ -166,6 +166,22 @@ class Caches(IdRows):
         self.assertEqual((22, [11, 10]), (waiting.result(), self.counts()))
 
     @row()
+    def test_a_refill_that_a_waiting_caller_uses_up_is_followed_by_another(self):
+        sequence = self.after(10, cache=10)
+        self.assertEqual(11, sequence.next())
+        gate = self.relay.before = Gate()
+        self.assertEqual((12, 21), sequence.range(10))
+        for first in range(22, 1022, 10):  # the caller races with the end of the refill
+            gate.wait()
+            waiting = sequence.begin("range", 10)
+            self.driver.settle()
+            self.relay.before = following = Gate()
+            gate.open()
+            self.assertEqual((first, first + 9), waiting.result())
+            gate = following
+        gate.open()
+
+    @row()
     def test_a_range_beyond_the_cache_drops_all_older_ids(self):
         sequence = self.after(10, cache=10)
         self.assertEqual((11, (12, 16)), (sequence.next(), sequence.range(5)))
