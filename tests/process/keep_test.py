@@ -29,9 +29,13 @@ class KeepTest(TwoClustersTest):
         os.write(keyboard, b"n\n")
         return self.assert_exit(1, node.ticketd("keep", *options, stdin=terminal), r"\[y/N\]").err
 
-    def assert_goes_on(self, *nodes):
+    def wait_unfenced(self, *nodes):
+        """A node is fenced until it has applied the entry of `keep`, even after a restart."""
         for node in nodes:
             wait_until(lambda node=node: metric(node, "ticketd_fenced") == ["0"], "no fence")
+
+    def assert_goes_on(self, *nodes):
+        self.wait_unfenced(*nodes)
         self.resume(nodes[0])
         self.assert_serves(*nodes)
 
@@ -139,10 +143,20 @@ class InvoicesOfTheOtherSide(KeepTest):
         self.series(1, self.far, "resume", *words, "--yes", error=error)
         self.assertEqual(before, self.far.status()["digest"])
 
+    def keep_and_lose_power(self):
+        """Kills all nodes before the file `fence` shows the `keep`. Returns its output."""
+        file = self.far.directory / "fence"
+        wait_until(lambda: file.exists() and self.old[0].peer.encode() in file.read_bytes(),
+                   "a stored fence")
+        before = file.read_bytes()
+        output = self.keep(self.far).err
+        self.cluster.kill()
+        file.write_bytes(before)
+        return output
+
     def test_resume_refuses_each_list_that_lacks_them(self):
-        self.assertRegex(self.keep(self.far).err, r"new  0 here, 1 there \(keep creates it here")
-        self.old[0].kill()
-        self.boot([self.far])
+        self.assertRegex(self.keep_and_lose_power(), r"new  0 here, 1 there \(keep creates it here")
+        self.wait_unfenced(self.far.rejoin())
         self.assertEqual("paused", self.answer(self.far, "series"))
         self.assert_refused("bills", self.known(), error="(?s)up to 3, .* last 2 .*--never-used")
         self.assert_refused("bills", self.known(), "--dry-run", error="up to 3")
@@ -173,8 +187,7 @@ class InvoicesOfTheOtherSide(KeepTest):
         self.assertEqual("N1\n", self.series(0, self.far, "take", "new", "next").out)
 
     def test_another_recovery_still_awaits_them(self):
-        self.keep(self.far)
-        self.cluster.kill()
+        self.keep_and_lose_power()
         self.recover(self.far).rejoin()
         self.assertEqual("paused", self.answer(self.far, "series"))
         self.assert_refused("bills", self.known(), error="up to 3")
