@@ -144,7 +144,7 @@ class InvoicesOfTheOtherSide(KeepTest):
         self.assertEqual(before, self.far.status()["digest"])
 
     def keep_and_lose_power(self):
-        """Kills all nodes before the file `fence` shows the `keep`. Returns its output."""
+        """Returns the output of `keep`. Then all nodes die, and its write of `fence` is lost."""
         file = self.far.directory / "fence"
         wait_until(lambda: file.exists() and self.old[0].peer.encode() in file.read_bytes(),
                    "a stored fence")
