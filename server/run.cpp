@@ -66,9 +66,6 @@ int NodeProcess::run() {
   log_serving();
   report_to_manager();
   if (begin_.how == Begin::How::kByList) {
-    if (options_.found == true) {
-      logger::warn("`found = yes` would repeat all numbers if every node lost its volume: remove it");
-    }
     list_watch_.emplace(
         context_, options_, peer_security_, replica,
         ListWatch::Callbacks{[this] { return probed(); }, [this] { forget_cluster(); }});

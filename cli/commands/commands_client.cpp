@@ -92,7 +92,7 @@ int status(const StatusCommand& command, RpcClient& rpc) {
   if (!contacts) return fail(contacts.error());
   Result<net::StatusReply> node = first_answer<net::StatusReply>(rpc, *contacts, net::StatusCall{});
   if (!node) return fail(node.error());
-  status::StatusView view{*std::move(node), std::nullopt, command.may_found};
+  status::StatusView view{*std::move(node), std::nullopt};
   view.leader = leader_status(rpc, view.node);
   std::string warnings;
   for (const std::string& note : status::warnings_of(view, view.node.time_s))

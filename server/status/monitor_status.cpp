@@ -36,7 +36,6 @@ void Monitor::probe_all(const PageDone& done) {
   replica::Replica& replica = *member_.replica;
   auto page = std::make_shared<status::Page>();
   page->view.node = replica.report().status();
-  page->view.may_found = !options_.cluster.empty() && options_.found == true;
   page->steps = replica.report().traffic().steps();
   if (replica.leads()) {
     page->view.leader = page->view.node;

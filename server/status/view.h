@@ -18,8 +18,6 @@ struct StatusView {
   net::StatusReply node;
   /// The leader's status. Equal to `node` if the contacted node leads. Unset if no leader answered.
   std::optional<net::StatusReply> leader;
-  /// True if the local configuration has a --cluster list and allows founding a cluster.
-  bool may_found = false;
   std::vector<ServicePart> parts = service_parts();
 };
 

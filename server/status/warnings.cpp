@@ -163,13 +163,6 @@ std::vector<std::string> learner_notes(const StatusView& view) {
 
 }  // namespace
 
-std::string founding_note(const StatusView& view) {
-  const bool is_open = view.leader && view.leader->closed.empty();
-  if (!is_open || !view.may_found) return {};
-  return "remove `found = yes` from the configuration of each node: if all nodes lost their "
-         "volumes, it would make the numbers start again at 1";
-}
-
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
   std::map<std::string, std::vector<std::string>> versions, levels;
   const std::vector<MemberRow> members = merged_members(view);
@@ -211,7 +204,7 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
   notes.insert(notes.end(),
                {behind_note(view.node), shut_note(view.node), open_pause_note(view.node),
                 range_note(view.node), growth_note(view.node, now_s),
-                backup_note(last_backup_s(view.node), now_s), founding_note(view)});
+                backup_note(last_backup_s(view.node), now_s)});
   std::erase(notes, "");
   return notes;
 }

@@ -9,9 +9,6 @@
 
 namespace ticketd::status {
 
-/// Returns advice to remove `found = yes` from an open cluster, or an empty string.
-std::string founding_note(const StatusView& view);
-
 /// Returns one sentence per problem, without a final period. Only health_of() decides whether a
 /// check fails. `now_s` is Unix time.
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s);

@@ -71,10 +71,10 @@ class ListedNodes(ProcessTest):
         self.assert_wait_for_the_command([node], "a member with data")
         other.start("--config", config)
 
-    def test_found_yes_needs_no_command_and_is_a_warning_at_each_start(self):
+    def test_found_yes_needs_no_command(self):
         node = self.nodes[0]
         for number in (1, 2):
-            node.rejoin("--cluster", node.peer, "--found", "yes").wait_line("warning .*found = yes")
+            node.rejoin("--cluster", node.peer, "--found", "yes")
             wait_until(lambda: why_not_ready(node) == "ok\n", "an open cluster")
             self.assertEqual(number, ticket(node))
             node.stop()

@@ -144,16 +144,6 @@ TEST_CASE("a member that is low on space is reported, with advice on what to do"
         Notes{"node 2 has 50.0 MiB of free space left: make room on its disk"});
 }
 
-TEST_CASE("the status warns if a running cluster's options still allow founding a new cluster") {
-  StatusView view = healthy();
-  view.may_found = true;
-  const std::string note = founding_note(view);
-  CHECK(note.contains("remove `found = yes`"));
-  CHECK(warnings_of(view, kNow) == Notes{note});
-  view.leader->closed = "2 of 3 initial members have joined";
-  CHECK(founding_note(view).empty());
-}
-
 TEST_CASE("the status warns if there is no backup from the last two days") {
   CHECK(warnings_of(healthy(), kNow + 47UL * 3600 - 1).empty());
   CHECK(warnings_of(healthy(), kNow + 47UL * 3600) ==
