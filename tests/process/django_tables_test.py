@@ -43,6 +43,7 @@ for using in ("default", "small"):
         print(str(error).split(":")[0])
 """
 GUARD = "    guard = True\n"
+NO_GUARD = "    guard = False\n"
 UNIQUE_CODE = """\
     code = models.IntegerField(null=True)
     class Meta:
@@ -102,7 +103,7 @@ class Tables(DjangoProject):
         self.append("settings.py",
                     f'INSTALLED_APPS += ["ticketd.django"]\nDATABASES["small"] = {SQLITE}\n')
         self.append("migrate.py", f"import django\ndjango.setup()\n{MIGRATE}")
-        self.assertEqual(["erased"] * 2, migrate(""))
+        self.assertEqual(["erased"] * 2, migrate(NO_GUARD))
         for count, change in enumerate(("", UNIQUE_CODE, "", OTHER_TYPE, OTHER_NAMES), 1):
             self.assertEqual(["ticketd"] * 2, migrate(GUARD + change), change)
             self.assertEqual(count, len(list(self.directory.glob("shop/migrations/0*.py"))))
@@ -121,7 +122,7 @@ class OtherDatabases(DjangoProject):
         socket = self.enterContext(mariadb(character_set))
         self.node.start()
         self.append("settings.py", f'{ON_MARIADB}DATABASES["default"]["HOST"] = {socket!r}\n')
-        self.append("shop/models.py", MODEL)
+        self.append("shop/models.py", MODEL + NO_GUARD)
         self.append("issue.py", f"import django\ndjango.setup()\n{ISSUE}")
         done = self.shell("python3 issue.py")
         self.assertEqual(("21 21\né01.10/24 é01.11/25\n", ""), (done.stdout, done.stderr))

@@ -162,7 +162,7 @@ class Both:  # pylint: disable=too-few-public-methods
                               if name.startswith("ticketd_newest_"))
             for text, count in (("{year}-{number}", 2), ("{number}", 1), ("{number}/{yy}", 2)):
                 before = indexes()
-                define(guard=None).series = library.Series("Fee", per="branch", format=text)
+                define(guard=False).series = library.Series("Fee", per="branch", format=text)
                 self.deploy()
                 self.assertEqual(count, len(indexes()))
             self.assertTrue(set(before).isdisjoint(before := indexes()))
@@ -249,8 +249,8 @@ class OnPostgres(Both.Tests):
         self.assert_guarded('"it\'s"', "fees")
 
     def test_migrate_skips_a_hidden_schema_but_fails_if_it_sees_an_unguarded_table(self):
-        self.deploy([create(define("Toll", table='"books"."tolls"', guard=None))])
-        define(guard=None)
+        define(guard=False)
+        self.deploy([create(define("Toll", table='"books"."tolls"', guard=False))])
         define("Toll", table='"books"."tolls"')
         self.sql("""CREATE ROLE deployer; GRANT ALL ON SCHEMA public, ticketd TO deployer;
                     GRANT ALL ON ALL TABLES IN SCHEMA public TO deployer;
@@ -263,7 +263,9 @@ class OnPostgres(Both.Tests):
         self.assertIn("Toll lacks its guard", self.warnings)
 
     def test_migrate_only_warns_if_its_role_may_not_index_a_table(self):
-        define(guard=None).series = library.Series("Fee", per="branch", format="{number}/{yy}")
+        define(guard=False)
+        self.deploy()
+        define(guard=False).series = library.Series("Fee", per="branch", format="{number}/{yy}")
         self.sql("""CREATE ROLE writer; GRANT ALL ON SCHEMA public TO writer;
                     GRANT ALL ON ALL TABLES IN SCHEMA public TO writer; SET ROLE writer""")
         self.addCleanup(self.sql, "DROP OWNED BY writer; DROP ROLE writer")

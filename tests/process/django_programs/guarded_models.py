@@ -30,6 +30,7 @@ class Receipt(Order, NumberedInTransaction):
 
 class Unguarded(NumberedAfterCommit, Order):
     series = Series("unguarded", format="U-{number:4}")
+    guard = False
 
 
 class CreditNote(NumberedAfterCommit):

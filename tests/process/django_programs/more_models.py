@@ -10,6 +10,7 @@ class Note(NumberedAfterCommit):
     """Lives in SQLite."""
 
     series = Series("notes", format="{number}/{period}")
+    guard = False
     branch = models.CharField(max_length=10, default="north")
 
     def number_period(self):
@@ -26,6 +27,7 @@ class NoteProxy(Note):
 
 class Refund(NumberedAfterCommit):
     series = Series("invoices", format="INV-{year}-{number:5}")
+    guard = False
     invoice = models.ForeignKey("Invoice", models.CASCADE, null=True)
 
 
@@ -33,6 +35,7 @@ class Voucher(NumberedInTransaction):
     """Has the format of Receipt."""
 
     series = Series("vouchers", format="R-{year}-{number:4}")
+    guard = False
 
 
 class Router:

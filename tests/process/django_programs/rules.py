@@ -88,10 +88,22 @@ class Guards(Case):
                 write(**lost)
                 transaction.set_rollback(True)
 
+    def test_a_model_that_does_not_choose_fails_the_checks_and_keeps_its_guard(self) -> None:
+        def faults() -> list[tuple[str, type]]:
+            return [(each.id, each.obj) for each in checks.run_checks() if not each.is_silenced()]
+        self.assertEqual([], faults())
+        for model, value in ((Unguarded, None), (Receipt, "yes"), (Invoice, None)):
+            with mock.patch.object(model, "guard", value):
+                self.assertEqual([("ticketd.E008", model)], faults())
+                for words in (["migrate"], ["ticketd", "job"]):
+                    self.assertRaisesRegex(CommandError, "Add `guard = True`.*`guard = False`",
+                                           call_command, *words, skip_checks=False)
+        with mock.patch.object(Invoice, "guard", None):
+            call_command("migrate", verbosity=0, skip_checks=True)
+        issued(Invoice)
+        self.assertRaisesRegex(IntegrityError, "ticketd: ", Invoice.objects.update, number=None)
+
     def test_a_missing_guard_is_named(self):
-        self.assertEqual([("ticketd.W001", Unguarded)],
-                         [(each.id, each.obj) for each in checks.run_checks()
-                          if not each.is_silenced()])
         issued(Invoice)
         with mock.patch.object(Invoice, "guard", False):
             call_command("migrate", verbosity=0)
@@ -129,7 +141,8 @@ class Guards(Case):
             with self.subTest(fields), utils.isolate_apps("shop"):
                 model = type("Own", (NumberedAfterCommit,), {
                     "__module__": "shop.models", "series": Series("any"), "shop": text(),
-                    "Meta": type("Meta", (), {"unique_together": together}), **fields})
+                    "Meta": type("Meta", (), {"unique_together": together}), "guard": True,
+                    **fields})
                 self.assertEqual([f"ticketd.E00{code}"] if code else [],
                                  [each.id for each in model.check()])
                 for call in (model().issue, model().cancel) if code else ():
@@ -165,7 +178,7 @@ class OwnCode(Case):
         own = type("Own", (admin.ModelAdmin,), {"delete_model": lambda *given: given[2].cancel()})
         own_page, keys = own(Invoice, admin.site), [issued(Invoice).pk for _ in range(2)]
         self.assertRaises(IntegrityError, post, own_page.delete_view, keys[0], post="yes")
-        with mock.patch.object(Invoice, "guard", None):
+        with mock.patch.object(Invoice, "guard", False):
             post(own_page.delete_view, keys[0], post="yes")
             self.assertRaises(IntegrityError, post, page.delete_view, keys[1], post="yes")
             with mock.patch.object(Invoice, "delete", Invoice.cancel):

@@ -29,7 +29,6 @@ class TicketdConfig(AppConfig):
         for connection in connections.all():  # another application may have connected already
             self.prepare_connection(connection)
         checks.register(check_setting, "ticketd")
-        checks.register(self.models_module.check_guards)
         checks.register(_check_indexes, checks.Tags.database)
         # A receiver without a sender would slow down the deletions of all other models.
         for model in apps.get_models():
@@ -59,6 +58,7 @@ class TicketdConfig(AppConfig):
         refusals.prepare_table(using)
         claiming = [model for model in models if connections[using].vendor == "postgresql"
                     and issubclass(model, self.models_module.NumberedInTransaction)]
+        # With --skip-checks, a model may not have chosen. Its table then stays as it is.
         indexed, models = models, [model for model in models if isinstance(model.guard, bool)]
         errors = []
         try:

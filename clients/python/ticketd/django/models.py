@@ -46,7 +46,8 @@ class Numbered(models.Model):
     """What both recipes share."""
 
     series: ClassVar[Series]
-    # `migrate` installs the guard if this is true, and removes it if this is false.
+    # `migrate` installs the guard if this is true, and removes it if this is false. Each model must
+    # choose, because the guard also stops the application's own updates and deletions.
     guard: ClassVar[bool | None] = None
     reference: Any
     # The date is stored, so that a retry after midnight is the same request.
@@ -170,6 +171,11 @@ class Numbered(models.Model):
             faults.append((1, 'The series is missing. Add: series = Series("NAME", format="...")'))
         elif cls is owner:
             faults += uniqueness.faults(cls)
+        if cls is owner and not isinstance(cls.guard, bool):
+            faults.append((8, "Without a guard, an update can erase a number, and the document can "
+                              "get a second one. Add `guard = True` to the model, and run "
+                              "`migrate`. To accept that risk, or on a database other than "
+                              "PostgreSQL and SQLite, add `guard = False`."))
         if cls.guard is True and owner.guard is not True:
             faults.append((2, f"Define guard in {owner.__name__}, whose table has the numbers."))
         for name in ("series", "fingerprint", "number_period", "newest_number"):
@@ -388,13 +394,6 @@ def numbered_models() -> list[type[Numbered]]:
     """Returns one model for each table that has numbers, so no proxies and no children."""
     return [model for model in apps.get_models()
             if issubclass(model, Numbered) and owner_of(model) is model]
-
-
-def check_guards(**_: Any) -> list[Any]:
-    return [checks.Warning("The table has no guard, so an update can change or erase its numbers.",
-                           hint="Add `guard = True` to the model, and run `migrate`.",
-                           obj=model, id="ticketd.W001")
-            for model in numbered_models() if model.guard is None]
 
 
 def protect_unless_draft(instance: Numbered, using: str, **_: Any) -> None:

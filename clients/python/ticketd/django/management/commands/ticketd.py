@@ -30,7 +30,7 @@ DECISIONS = ("keep", "void", "uncancel")
 
 class Command(BaseCommand):
     help = __doc__
-    requires_system_checks = ["models", "ticketd"]  # no warning about guards every minute
+    requires_system_checks = ["models", "ticketd"]  # no warnings of other apps every minute
 
     def add_arguments(self, parser: argparse.ArgumentParser) -> None:
         # With subparsers, Django's own options could not follow the action.
