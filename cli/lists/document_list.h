@@ -121,6 +121,8 @@ struct ListRules {
   ListOptions options{};
   /// Ends the error for a number that no format prints.
   std::string format_advice{};
+  /// The leader's clock, or 0 if it is unknown.
+  std::uint64_t now_s = 0;
   /// Tells the names of other series from mistyped ones.
   std::function<bool(const std::set<std::string>&)> all_series_exist =
       [](const std::set<std::string>& names) { return names.empty(); };

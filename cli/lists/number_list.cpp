@@ -118,8 +118,9 @@ std::vector<std::size_t> used_columns(const ListLine& line) {
 /// reader skips only lines that cannot have a number, and refuses the list if it is in doubt.
 class ListReader {
  public:
-  ListReader(std::string_view text, bool is_floors)
+  ListReader(std::string_view text, bool is_floors, ListDecoder& decoder)
       : rest_(text),
+        decoder_(decoder),
         is_floors_(is_floors),
         is_export_(text.starts_with('\t') && is_digits(text.substr(1, text.find('\n') - 1))),
         separator_(is_export_ ? "\t" : separator_of(text)) {}
@@ -272,6 +273,7 @@ class ListReader {
   }
 
   Status add(const Cell& key_cell, const Cell& number, std::size_t columns, std::size_t column) {
+    decoder_.use(key_cell.text, line_number_);
     const Result<std::uint64_t> last = parse_last(without_padding(number.text));
     if (!last) return wrong_number(last.error());
     // If a column is empty only in some lines, it is probably the one with the last numbers.
@@ -328,6 +330,7 @@ class ListReader {
   }
 
   std::string_view rest_;
+  ListDecoder& decoder_;
   const bool is_floors_;
   const bool is_export_;
   const std::string_view separator_;
@@ -351,9 +354,13 @@ class ListReader {
 };
 
 Result<NumberList> parse_list(std::string_view saved, const std::string& encoding, bool is_floors) {
-  const Result<std::string> text = table_text(saved, encoding);
+  ListDecoder decoder(encoding);
+  const Result<std::string> text = decoder.decode(saved, true);
   if (!text) return text.error();
-  return ListReader(*text, is_floors).read();
+  Result<NumberList> list = ListReader(*text, is_floors, decoder).read();
+  if (Status certain = decoder.check_used(); !certain) return certain.error();
+  if (!list) return Error{list.error().message + decoder.hint()};
+  return list;
 }
 
 Result<Numbers> read_file(const std::string& path, const std::string& encoding,

@@ -57,24 +57,18 @@ bool are_alike(std::string_view first, std::string_view other) {
 class TakeReader {
  public:
   TakeReader(std::string_view saved, const ListOptions& options, const series::Take& defaults,
-             std::optional<DateOrder> order)
+             const DateTest& is_allowed, std::optional<DateOrder> order)
       : text_(ListText::source_of(saved), options.encoding),
         options_(options),
         defaults_(defaults),
+        is_allowed_(is_allowed),
         order_(order),
         dates_(order) {}
 
   Result<TakeFile> read() {
-    const Result<std::string_view> beginning = text_.beginning();
-    if (!beginning) return beginning.error();
-    if (Status found = find_header(*beginning); !found) return found.error();
-    context_.selection = LineSelection(options_.where);
-    if (Status known = context_.selection.use_header(columns_); !known) return known.error();
-    const auto use = [this](std::string_view text) {
-      return read_line(ListLine::of(text, columns_));
-    };
-    if (Status all = text_.read_records(columns_, 0, notes_, use); !all) return all.error();
-    if (Status complete = finish(); !complete) return complete.error();
+    const Status done = read_all();
+    if (Status certain = decoder_.check_used(); !certain) return certain.error();
+    if (!done) return Error{done.error().message + decoder_.hint()};
     return std::move(file_);
   }
 
@@ -84,14 +78,27 @@ class TakeReader {
   }
 
  private:
+  Status read_all() {
+    const Result<std::string_view> beginning = text_.beginning();
+    if (!beginning) return beginning.error();
+    if (Status found = find_header(*beginning); !found) return found;
+    context_.selection = LineSelection(options_.where);
+    if (Status known = context_.selection.use_header(columns_); !known) return known;
+    const auto on_record = [this](std::string_view text) {
+      return read_line(ListLine::of(text, columns_));
+    };
+    const Status all = text_.read_records(columns_, header_line_, notes_, on_record);
+    return all ? finish() : all;
+  }
+
   Status find_header(std::string_view text) {
-    for (std::size_t number = 1; number <= kLayoutLines && !options_.has_no_header; ++number) {
-      const std::string_view line = take_line(text);
+    for (const auto& [line, number] : first_records(options_.has_no_header ? "" : text)) {
       const std::optional<ListColumns> named = ListColumns::of_takes_header(line, options_);
       if (!named) continue;
       columns_ = *named;
       context_.header = line;
       header_line_ = number;
+      decoder_.use_titles(columns_.titles(), options_, number);
       if (columns_.uses_all()) return {};
       file_.notes = columns_.description();
       if (!options_.titles.empty()) return {};
@@ -109,8 +116,10 @@ class TakeReader {
   Status read_line(const ListLine& line) {
     context_.is_at_top = context_.is_above_own_header = notes_.line_number < header_line_;
     const LineKind kind = classify(line, context_).kind;
-    if (kind == LineKind::kEntry || kind == LineKind::kUnselected)
+    if (kind == LineKind::kEntry || kind == LineKind::kUnselected) {
       context_.selection.count(*line.cells);
+      for (const std::size_t column : context_.selection.columns()) use((*line.cells)[column]);
+    }
     if (kind == LineKind::kEmpty) ++notes_.empty;
     const Treatment treatment = treatments_of(kind).take;
     // The cell that --where compares may be the one that is cut.
@@ -160,7 +169,13 @@ class TakeReader {
                  " columns: write even empty cells, and quote cells that contain the separator"};
   }
 
+  void use(const Cell& cell) { decoder_.use(cell.text, notes_.line_number); }
+
   Status read_row(const ListRow& row) {
+    use(row.reference);
+    use(row.period);
+    if (row.date) use(*row.date);
+    if (row.fingerprint) use(*row.fingerprint);
     const Result<std::string> reference = reference_in(row, false);
     if (!reference) return reference.error();
     if (row.reference.is_blank() || is_missing(content_of(row.reference)))
@@ -172,7 +187,8 @@ class TakeReader {
     }
     compare_with_first(*reference);
     Listed details;
-    if (Status valid = read_details(row, columns_, dates_, details); !valid) return valid;
+    if (Status valid = read_details(row, columns_, dates_, is_allowed_, details); !valid)
+      return valid;
     const series::Date date = date_in(details);
     if (row.date && !date.is_set()) return Error{"the date is missing: fill it in, or add --date"};
     std::string_view period = content_of(row.period);
@@ -244,8 +260,10 @@ class TakeReader {
   }
 
   ListText text_;
+  ListDecoder& decoder_ = text_.decoder();
   const ListOptions& options_;
   const series::Take& defaults_;
+  const DateTest& is_allowed_;
   const std::optional<DateOrder> order_;
   DateColumn dates_;
   /// True if the meaning of a date depends on the order.
@@ -293,11 +311,11 @@ Status check_repetitions(TakeFile& file) {
 }  // namespace
 
 Result<TakeFile> parse_takes(std::string_view saved, const ListOptions& options,
-                             const series::Take& defaults) {
-  TakeReader reader(saved, options, defaults, options.date_order);
+                             const series::Take& defaults, const DateTest& is_allowed) {
+  TakeReader reader(saved, options, defaults, is_allowed, options.date_order);
   Result<TakeFile> file = reader.read();
   if (file && reader.better_order())
-    file = TakeReader(saved, options, defaults, reader.better_order()).read();
+    file = TakeReader(saved, options, defaults, is_allowed, reader.better_order()).read();
   if (!file) return file;
   if (Status consistent = check_repetitions(*file); !consistent) return consistent.error();
   return file;

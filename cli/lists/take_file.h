@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/lists/table/dates.h"
 #include "cli/options/list_options.h"
 #include "services/series/request.h"
 
@@ -22,8 +23,9 @@ struct TakeFile {
 };
 
 /// `defaults` supplies a missing date or period. A take cannot be undone, so this function fails,
-/// and names the lines, wherever it would have to guess.
+/// and names the lines, wherever it would have to guess. `is_allowed` may be empty, and is called
+/// only for a date that has several meanings.
 Result<TakeFile> parse_takes(std::string_view saved, const ListOptions& options,
-                             const series::Take& defaults);
+                             const series::Take& defaults, const DateTest& is_allowed = {});
 
 }  // namespace ticketd::cli

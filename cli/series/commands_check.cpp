@@ -55,6 +55,7 @@ class SeriesCheck {
     const auto summaries = client_.summaries(command_.name);
     if (!summaries) return summaries.error();
     rules_.add(*summaries);
+    rules_.now_s = client_.now_s();
     const Result<DocumentList> list = read_documents(command_.files, rules_);
     if (!list) return list.error();
     SkippedLines skipped(list->skipped);

@@ -98,7 +98,8 @@ class Insertion {
     }
     ListRules rules{.is_for_all = is_for_all_,
                     .use = is_import_ ? ListUse::kImport : ListUse::kResume,
-                    .options = command_.list};
+                    .options = command_.list,
+                    .now_s = client_.now_s()};
     rules.add(summaries_);
     rules.all_series_exist = [this](const std::set<std::string>& names) {
       Pipeline pipeline(client_);

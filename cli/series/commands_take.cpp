@@ -119,10 +119,22 @@ class FileTaker {
   std::size_t done_ = 0;
 };
 
-Result<TakeFile> read_takes(const SeriesCommand& command, const series::Take& defaults) {
+/// Asks for the leader's clock only if a date has several meanings. Without the permission `read`,
+/// all of them stay possible.
+DateTest test_of_dates(const std::string& name, const SeriesClient& client) {
+  std::optional<Result<series::Outcome>> shown;
+  return [name, client = client, shown](series::Date date) mutable {
+    if (!shown) shown.emplace(client.ask(series::Show{name, "", 1}));
+    const Result<series::Outcome>& outcome = *shown;
+    return !outcome || !is_far_ahead(date, outcome->now_s);
+  };
+}
+
+Result<TakeFile> read_takes(const SeriesCommand& command, const series::Take& defaults,
+                            const DateTest& is_allowed) {
   const Result<std::string> saved = read_input(command.files.front(), kDocumentListBytesMax);
   if (!saved) return saved.error();
-  Result<TakeFile> file = parse_takes(*saved, command.list, defaults);
+  Result<TakeFile> file = parse_takes(*saved, command.list, defaults, is_allowed);
   const std::string in_file = "'" + command.files.front() + "': ";
   if (!file) return Error{in_file + file.error().message};
   for (const std::string& note : file->notes) print_note(in_file + note);
@@ -133,7 +145,7 @@ Result<TakeFile> read_takes(const SeriesCommand& command, const series::Take& de
 
 int take_from_file(const SeriesCommand& command, SeriesClient& client) {
   const auto& defaults = std::get<series::Take>(*command.request);
-  const Result<TakeFile> file = read_takes(command, defaults);
+  const Result<TakeFile> file = read_takes(command, defaults, test_of_dates(command.name, client));
   if (!file) return fail(file.error().message + "\nNothing was taken.");
   if (file->batches.size() > 1) {
     print_note("Taking " + series::grouped(file->lines.size()) + " numbers in " +

@@ -83,6 +83,7 @@ series::Answer SeriesClient::answer_in(const Result<net::Reply>& reply) {
   series::Answer answer = services::decode_answer(service_answer(reply), series::kOutcomeCodec);
   const auto* outcome = std::get_if<series::Outcome>(&answer);
   was_refused_ = is_forbidden(reply) || (outcome != nullptr && outcome->is_refused());
+  if (outcome != nullptr) now_s_ = outcome->now_s;
   auto* refusal = std::get_if<services::Refusal>(&answer);
   if (refusal == nullptr) return answer;
   if (refusal->why == Reason::kNoSpace || verdict_of(*refusal) == series::Verdict::kOldLogFormat) {

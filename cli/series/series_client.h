@@ -42,6 +42,8 @@ class SeriesClient {
   Result<std::vector<series::Summary>> summaries(const std::string& name);
   /// Returns true if the last request lacked a permission, or the series refused it.
   bool was_refused() const { return was_refused_; }
+  /// Returns the leader's clock in the last outcome, or 0 before the first.
+  std::uint64_t now_s() const { return now_s_; }
   /// Returns the series' refusal of the last request, or kOutcomeUnknown.
   std::optional<series::Verdict> refusal() const { return refusal_; }
   /// Records a refusal that the command has derived from an answer, and returns it as an error.
@@ -58,6 +60,7 @@ class SeriesClient {
   const std::vector<std::string> contacts_;
   const std::chrono::milliseconds timeout_;
   bool was_refused_ = false;
+  std::uint64_t now_s_ = 0;
   std::optional<series::Verdict> refusal_;
 };
 

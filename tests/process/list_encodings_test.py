@@ -8,6 +8,7 @@ import json
 from support.harness import Cluster, close_cleanly, main
 from support.node import Node, ticketd
 from support.series_case import SeriesTest
+from support.shim import Shim
 
 # A word, its encoding, whether the file has a byte order mark, and the option that the file needs.
 SAVED = [("Łódź", "utf-8", False, None),
@@ -83,10 +84,18 @@ class Series(ListTest):
                     self.assertEqual(word, self.register("reason")[1])
                     self.assert_exit(0, self.give("check", file, *options))
 
-    def test_one_byte_at_the_end_of_an_ignored_column_stops_the_command(self):
+    def test_an_ignored_column_needs_no_encoding(self) -> None:
+        file = self.save("reference;number;Empfänger\r\na;R1;Café\r\n", "windows-1252")
+        for action in ("import", "resume", "take"):
+            self.create()
+            self.assert_exit(0, self.give(action, file))
+            self.assertEqual(["a"], self.register("reference"))
+            self.assert_exit(0, self.give("check", file))
+
+    def test_one_byte_in_the_last_reference_stops_the_command(self):
         self.create()
         lines = "".join(f"r{n},R{n},paid\n" for n in range(1, 20_000))
-        file = self.save(f"reference,number,note\n{lines}last,R20000,payé\n", "windows-1252")
+        file = self.save(f"reference,number,note\n{lines}payé,R20000,paid\n", "windows-1252")
         for action in ("import", "resume", "take", "check"):
             with file.open() as saved:
                 self.assert_exit(1, self.give(action, "-", stdin=saved),
@@ -110,6 +119,19 @@ class Series(ListTest):
         self.assert_asks_for_encoding(self.give("import", file))
         self.assert_exit(1, self.give("import", file, "--encoding=windows-1252"),
                          "--format 'Nº {number:3}'")
+
+    def test_an_order_that_is_years_ahead_of_the_leaders_clock_is_not_a_choice(self) -> None:
+        cluster = self.new_cluster()
+        self.node = cluster.add(1)
+        Shim(self.node).stop_wall_clock(1_400_000_000)  # in 2014
+        self.node.start()
+        cluster.leader()
+        file = self.save("reference,number,date\na,R1,20.03.14\n")
+        for action in ("import", "resume", "take"):
+            self.create()
+            self.assert_exit(0, self.give(action, file), "'20.03.14' is 2014-03-20")
+            self.assertEqual(["2014-03-20"], self.register("date"))
+            self.assert_exit(0, self.give("check", file))
 
     def test_dates_that_allow_several_orders_need_the_option(self):
         for (cells, meanings), action in itertools.product(OPEN_DATES.items(),

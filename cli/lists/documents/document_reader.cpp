@@ -34,12 +34,16 @@ class DocumentReader {
     };
     if (done) done = text_.read_records(columns_, layout_.header_line, notes_, use);
     if (done) done = finish();
+    if (Status certain = decoder_.check_used(); !certain) {
+      list_.may_be_old_export = false;
+      return certain;
+    }
     if (done) {
       describe();
       return {};
     }
     if (list_.may_be_old_export) list_.advice.append("\n").append(kAdviceForOldExport);
-    return Error{done.error().message + list_.advice};
+    return Error{done.error().message + decoder_.hint() + list_.advice};
   }
 
  private:
@@ -77,6 +81,7 @@ class DocumentReader {
     ask_about_columns();
     is_joined_ = !is_at_top();
     header_ = line;
+    decoder_.use_titles(titles.titles(), rules_.options, notes_.line_number);
     rows_.begin_header();
     const auto fit = [this](std::string_view cell) {
       if (!rules_.is_for_all && context_.numbers.is_text(cell)) return ListProfile::Fit::kFormat;
@@ -109,7 +114,15 @@ class DocumentReader {
     return rules_.use != ListUse::kCheck || has_references || !notes_.errors.empty();
   }
 
-  Error ask_for_columns() const {
+  Error ask_for_columns() {
+    // The advice must not suggest a command that then asks for the encoding.
+    for (const ColumnRole role : all_roles()) {
+      const ColumnProfile* column = profile_ ? profile_->choice(role) : nullptr;
+      if (column == nullptr) continue;
+      decoder_.use(column->title, layout_.header_line);
+      if (role == ColumnRole::kReason) continue;
+      for (const auto& [value, uses] : column->values) decoder_.use(value, 0);
+    }
     for (const auto& [role, title] : options_.titles) {
       if (!is_among(title, columns_.titles()))
         return Error{"no single column has the title " + in_quotes(title) + "."};
@@ -128,6 +141,7 @@ class DocumentReader {
     const auto [kind, if_skipped, hidden_number] = classify(line, context_);
     observe(line, kind);
     if (layout_.kind == ListLayout::Kind::kUnknown) return {};
+    if (line.row && !is_ascii(line.text)) use_cells(line, kind);
     const LineKind decisive = decisive_kind(kind, if_skipped, options_.is_strict);
     const Treatment treatment = treatment_of(decisive, options_.is_strict);
     if (treatment != treatment_of(decisive_kind(kind, if_skipped, false), false))
@@ -139,6 +153,29 @@ class DocumentReader {
       return use_header(ListColumns::of_further_header(line.text, options_).value(), line.text);
     if (!line.row) return refusal_of(line, kind, context_);
     return rows_.read(*line.row, kind != kUnnumbered);
+  }
+
+  /// Tells the decoder which cells of a row affect the result.
+  void use_cells(const ListLine& line, LineKind kind) {
+    using enum LineKind;
+    constexpr LineKind kTexts[] = {kDecoration, kComment, kHeader, kUnknownHeader,
+                                   kTitle,      kSum,     kHeading};
+    if (std::ranges::contains(kTexts, kind)) return;
+    const ListRow& row = *line.row;
+    const auto use = [this](const Cell& cell) { decoder_.use(cell.text, notes_.line_number); };
+    for (const std::size_t column : context_.selection.columns()) {
+      if (column < line.cells->size()) use((*line.cells)[column]);
+    }
+    if (has_digit(row.number.text)) use(row.number);
+    if (kind == kUnselected) return;
+    use(row.state);
+    const auto state = state_in(row, options_);
+    const bool is_void = state && *state == series::State::kVoid;
+    if (!has_digit(row.number.text) && !is_void) return;
+    for (const Cell& cell : {row.reference, row.series, row.period, row.date.value_or(Cell{}),
+                             row.fingerprint.value_or(Cell{})})
+      use(cell);
+    if (is_void && rules_.use != ListUse::kCheck) use(row.reason);
   }
 
   LineKind decisive_kind(LineKind kind, std::optional<LineKind> if_skipped, bool is_strict) const {
@@ -174,7 +211,19 @@ class DocumentReader {
       const auto state = state_in(row, options_);
       return state && *state != series::State::kVoid;
     };
-    profile_->add(*line.cells, kind == kEntry && is_issued(*line.row));
+    const auto is_allowed = [this, &line](series::Date date) {
+      return context_.numbers.allows_date(likely_row(line), date);
+    };
+    profile_->add(*line.cells, kind == kEntry && is_issued(*line.row), is_allowed);
+  }
+
+  /// Until the columns are named, the advice takes the first printed number as the line's own.
+  ListRow likely_row(const ListLine& line) const {
+    if (line.row && layout_.kind == ListLayout::Kind::kNamed) return *line.row;
+    const auto number = std::ranges::find_if(*line.cells, [this](const Cell& cell) {
+      return context_.numbers.is_text(content_of(cell));
+    });
+    return {.reference = {}, .number = number == line.cells->end() ? Cell{} : *number};
   }
 
   Status skip(const ListLine& line, LineKind kind, Treatment treatment) {
@@ -332,6 +381,7 @@ class DocumentReader {
   bool is_at_top() const { return rows_.count() == 0 && header_.empty(); }
 
   ListText text_;
+  ListDecoder& decoder_ = text_.decoder();
   const ListRules& rules_;
   const bool is_one_of_several_;
   DocumentList& list_;

@@ -131,7 +131,10 @@ void RowReader::add_numbered(const ListRow& row, series::State state, Listed& li
   if (state == series::State::kIssued && options_.describes_export() && !row.state.is_blank() &&
       issued_words_.size() <= kValuesMax)
     issued_words_.emplace(content_of(row.state));
-  if (const Status read = read_details(row, columns_, dates_, listed); !read)
+  const auto is_allowed = [&](series::Date date) {
+    return context_.numbers.allows_date(row, date);
+  };
+  if (const Status read = read_details(row, columns_, dates_, is_allowed, listed); !read)
     reject_details(one, notes_.at_line(read.error().message));
   const std::string_view number = content_of(row.number);
   if (is_import_ && context_.is_export() && row.date && row.date->is_blank() && !dates_.empty() &&

@@ -161,8 +161,9 @@ std::optional<ListColumns> take_header(std::string_view& text, const ListOptions
       find_layout(text, options, [](const Cell& cell) { return is_digits(content_of(cell)); });
   if (!layout) return std::nullopt;
   if (layout->kind == ListLayout::Kind::kPairs)
-    return ListColumns::with_titles(take_line(text), layout->columns.separator());
-  for (std::size_t line = 0; line < layout->header_line; ++line) take_line(text);
+    return ListColumns::with_titles(take_any_record(text), layout->columns.separator());
+  for (std::size_t line = 1; line < layout->header_line; ++line) take_line(text);
+  if (layout->header_line > 0) take_any_record(text);
   return layout->later_header.value_or(layout->columns);
 }
 
@@ -197,9 +198,16 @@ Result<std::optional<std::string>> propose_format(const std::string& path,
                                                   const ListOptions& options) {
   const Result<std::string> saved = read_input(path, kDocumentListBytesMax);
   if (!saved) return saved.error();
-  const Result<std::string> text = table_text(*saved, options.encoding);
-  if (!text) return Error{"'" + path + "': " + text.error().message};
-  return format_of_list(*text, options);
+  const auto in_file = [&path](const std::string& why) { return Error{"'" + path + "': " + why}; };
+  ListDecoder decoder(options.encoding);
+  const Result<std::string> text = decoder.decode(*saved, true);
+  if (!text) return in_file(text.error().message);
+  std::optional<std::string> format = format_of_list(*text, options);
+  if (!format && !decoder.hint().empty())
+    return in_file("no column clearly has the numbers" + decoder.hint());
+  decoder.use(format.value_or(""), 0);
+  if (Status certain = decoder.check_used(); !certain) return in_file(certain.error().message);
+  return format;
 }
 
 }  // namespace ticketd::cli

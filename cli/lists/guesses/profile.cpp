@@ -136,11 +136,12 @@ ListProfile::ListProfile(ListColumns header, const ListOptions& options, NumberT
   }
 }
 
-void ListProfile::add(const std::vector<Cell>& cells, bool is_issued) {
+void ListProfile::add(const std::vector<Cell>& cells, bool is_issued, const DateTest& is_allowed) {
   if (cells.size() < columns_.size() ||
       (cells.size() > columns_.size() && !cells.back().is_blank()))
     return;
-  for (std::size_t i = 0; i < columns_.size(); ++i) add_cell(cells[i], is_issued, columns_[i]);
+  for (std::size_t i = 0; i < columns_.size(); ++i)
+    add_cell(cells[i], is_issued, is_allowed, columns_[i]);
   const std::optional<std::size_t> states = header_.position(ColumnRole::kState);
   if (is_issued || !states) return;
   for (const std::string& word : options_.void_words) {
@@ -148,7 +149,8 @@ void ListProfile::add(const std::vector<Cell>& cells, bool is_issued) {
   }
 }
 
-void ListProfile::add_cell(const Cell& written, bool is_issued, ColumnProfile& column) const {
+void ListProfile::add_cell(const Cell& written, bool is_issued, const DateTest& is_allowed,
+                           ColumnProfile& column) const {
   if (is_issued && equals_ignoring_case(written.text, "voided"))
     column.has_voided_for_issued = true;
   const bool is_sampled = column.hashes.size() < kSampleRows;
@@ -165,7 +167,7 @@ void ListProfile::add_cell(const Cell& written, bool is_issued, ColumnProfile& c
   }
   if (!has_digit(cell)) return;
   const std::optional<DateReadings> date = read_date(cell);
-  if (date) column.order.add(*date, cell);
+  if (date) column.order.add(*date, cell, is_allowed);
   if (date && is_issued) column.has_date_for_issued = true;
   if (!is_sampled) return;
   const Fit fit = fit_(cell);

@@ -61,7 +61,7 @@ class ListProfile {
   /// so that they have references.
   ListProfile(ListColumns header, const ListOptions& options, NumberTest fit, bool has_takes);
 
-  void add(const std::vector<Cell>& cells, bool is_issued);
+  void add(const std::vector<Cell>& cells, bool is_issued, const DateTest& is_allowed = {});
 
   const ListColumns& header() const { return header_; }
   const ListOptions& options() const { return options_; }
@@ -82,7 +82,8 @@ class ListProfile {
   const ColumnProfile* mixed_types() const;
 
  private:
-  void add_cell(const Cell& written, bool is_issued, ColumnProfile& column) const;
+  void add_cell(const Cell& written, bool is_issued, const DateTest& is_allowed,
+                ColumnProfile& column) const;
   bool is_beyond_doubt(const ColumnProfile& column, ColumnRole role) const;
   int rank_as_state(const ColumnProfile& column) const;
   int rank_as_reference(const ColumnProfile& column, const ColumnProfile* numbers) const;

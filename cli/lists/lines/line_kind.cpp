@@ -184,7 +184,7 @@ std::string_view find_piece(std::string_view text, std::string_view separators,
 /// The line may belong to a table with other columns, so its own cells prove nothing.
 LineClass with_trace_of_number(const ListLine& line, LineKind kind, const LineContext& context) {
   using enum LineKind;
-  constexpr std::string_view kAroundCells = ",;|\t\"'", kAroundWords = ",;|\t\"' ";
+  constexpr std::string_view kAroundCells = ",;|\t\n\"'", kAroundWords = ",;|\t\n\"' ";
   const auto is_printed = [&context](std::string_view piece) {
     return !is_digits(piece) && context.numbers.is_text(piece);
   };

@@ -33,6 +33,14 @@ bool NumberReader::has_other_prefix(std::string_view cell) const {
   return prefix(cell) != prefix(format);
 }
 
+bool NumberReader::allows_date(std::string_view cell, std::string_view period,
+                               series::Date date) const {
+  if (const auto text = as_text(cell)) return text->imprint.date.agrees_with(date);
+  const std::optional<series::Place> bare = as_digits(cell, period);
+  return !bare || !numbering_.restarts() ||
+         bare->period == series::period_of(date, numbering_.definition().restart);
+}
+
 Result<Listed> NumberReader::read(std::string_view cell, std::string_view period) {
   const std::optional<series::PrintedNumber> text = as_text(cell);
   const std::optional<series::Place> digits = as_digits(cell, period);
@@ -105,7 +113,7 @@ Status ExactNumbers::check(std::string_view cell, const Listed& listed,
 }
 
 ListNumbers::ListNumbers(const ListRules& rules)
-    : period_(rules.period), is_for_all_(rules.is_for_all) {
+    : period_(rules.period), now_s_(rules.now_s), is_for_all_(rules.is_for_all) {
   for (const auto& [name, numbering] : rules.numberings)
     readers_.try_emplace(name, numbering, rules.format_advice);
 }
@@ -123,6 +131,12 @@ std::string_view ListNumbers::period_of(const ListRow& row) const {
 bool ListNumbers::has_number(const ListRow& row) const {
   const NumberReader* reader = is_for_all_ || empty() ? of(row) : &readers_.begin()->second;
   return reader != nullptr && reader->is_number(content_of(row.number), period_of(row));
+}
+
+bool ListNumbers::allows_date(const ListRow& row, series::Date date) const {
+  if (now_s_ != 0 && is_far_ahead(date, now_s_)) return false;
+  const NumberReader* reader = of(row);
+  return reader == nullptr || reader->allows_date(content_of(row.number), period_of(row), date);
 }
 
 bool ListNumbers::is_number(const Cell& cell) const {

@@ -24,6 +24,8 @@ class NumberReader {
   bool is_text(std::string_view cell) const { return as_text(cell).has_value(); }
   /// Returns true if the cell begins with other letters than the format, as a credit note may.
   bool has_other_prefix(std::string_view cell) const;
+  /// Returns false if the cell is a number that prints another date, or is in another period.
+  bool allows_date(std::string_view cell, std::string_view period, series::Date date) const;
   /// Returns a line that has only its number. Fails if the cell is not a number, or if the cells so
   /// far make it ambiguous.
   Result<Listed> read(std::string_view cell, std::string_view period);
@@ -71,10 +73,13 @@ class ListNumbers {
   bool is_number(const Cell& cell) const;
   /// Returns true if a format of any series prints this text.
   bool is_text(std::string_view text) const;
+  /// Returns false if the date contradicts the row's number, or is_far_ahead().
+  bool allows_date(const ListRow& row, series::Date date) const;
 
  private:
   std::map<std::string_view, NumberReader> readers_;
   std::string_view period_;
+  std::uint64_t now_s_ = 0;
   bool is_for_all_ = false;
 };
 

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ class LineSelection {
   /// Fails, and selects all rows, if the header lacks a title.
   Status use_header(const ListColumns& header);
   bool selects(const std::vector<Cell>& row) const;
+  /// Returns the positions of the cells that selects() reads.
+  auto columns() const { return std::views::keys(by_column_); }
   /// Call this with each row, whether it is selected or not.
   void count(const std::vector<Cell>& row);
 

@@ -89,7 +89,7 @@ Result<std::optional<series::State>> state_in(const ListRow& row, const ListOpti
 }
 
 Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& dates,
-                    Listed& listed) {
+                    const DateTest& is_allowed, Listed& listed) {
   if (columns.has_details_twice()) {
     return Error{"two columns have the name date, or the name fingerprint: rename one of them"};
   }
@@ -101,7 +101,7 @@ Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& 
     const std::string text = value_in(*row.date);
     const std::optional<DateReadings> readings = text.empty() ? DateReadings{} : read_date(text);
     if (!readings) return Error{in_quotes(text) + " is not a date: write it as YYYY-MM-DD"};
-    if (!text.empty() && !dates.add(*readings, text)) {
+    if (!text.empty() && !dates.add(*readings, text, is_allowed)) {
       return Error{"the date " + in_quotes(text) +
                    " has another order than --date-order or the dates above it"};
     }

@@ -28,7 +28,7 @@ bool is_state(const Cell& cell, std::string_view word);
 Result<std::optional<series::State>> state_in(const ListRow& row, const ListOptions& options);
 /// Sets the date and the fingerprint, if the row has these columns.
 Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& dates,
-                    Listed& listed);
+                    const DateTest& is_allowed, Listed& listed);
 /// Returns true for text such as 4711.0 and 1.2E+17, which a program has made of a whole number.
 bool is_converted_number(std::string_view text);
 /// Returns the cell without padding.

@@ -17,7 +17,10 @@ std::vector<std::string> titles_in(const std::vector<Cell>& header) {
   std::vector<std::string> titles;
   std::map<std::string, std::pair<std::size_t, std::size_t>> counts;
   for (const Cell& cell : header) {
-    titles.emplace_back(without_padding(cell.text));
+    // A spreadsheet may wrap a title, which the user must be able to type.
+    std::string title = cell.text;
+    std::ranges::replace(title, '\n', ' ');
+    titles.emplace_back(without_padding(title));
     ++counts[in_lower_case(titles.back())].first;
   }
   for (std::string& title : titles) {
@@ -29,11 +32,35 @@ std::vector<std::string> titles_in(const std::vector<Cell>& header) {
 
 bool has_odd_quotes(std::string_view line) { return std::ranges::count(line, '"') % 2 == 1; }
 
+/// Removes the lines from `text` up to the one that closes the quote of `first`, the line above
+/// them. Returns all these lines as one text.
+std::string_view take_until_closed(std::string_view first, std::string_view& text) {
+  std::string_view last = first;
+  for (bool is_open = true; is_open && !text.empty(); is_open = !has_odd_quotes(last))
+    last = take_line(text);
+  return {first.data(), last.data() + last.size()};
+}
+
 }  // namespace
 
 bool is_among(std::string_view word, const std::vector<std::string>& words) {
   return std::ranges::any_of(
       words, [word](const std::string& each) { return equals_ignoring_case(each, word); });
+}
+
+std::string_view take_any_record(std::string_view& text) {
+  const std::string_view first = take_line(text);
+  if (!has_odd_quotes(first) || is_comment(first)) return first;
+  std::string_view below = text;
+  const std::string_view joined = take_until_closed(first, below);
+  const auto continues = [&](std::string_view separator) {
+    return separator != " " && !cells_of(first, separator, false) &&
+           cells_of(joined, separator, false).ok();
+  };
+  if (joined.size() >= kLookaheadBytes || std::ranges::none_of(kListSeparators, continues))
+    return first;
+  text = below;
+  return joined;
 }
 
 std::optional<ListColumns> ListColumns::with_titles(std::string_view line,
@@ -59,7 +86,7 @@ std::optional<ListColumns> ListColumns::of_header(std::string_view line,
   // Many lines of an export have no number. This spares them the search.
   const auto named = options.titles.find(ColumnRole::kNumber);
   const std::string title = named == options.titles.end() ? "number" : in_lower_case(named->second);
-  if (!in_lower_case(line).contains(title.substr(0, title.find_first_of("#'\""))))
+  if (!in_lower_case(line).contains(title.substr(0, title.find_first_of("#'\" "))))
     return std::nullopt;
   for (const std::string_view separator : kListSeparators) {
     // The titles of an export may contain our words, between spaces.
@@ -171,15 +198,10 @@ std::vector<std::string> ListColumns::description() const {
 }
 
 std::string_view ListColumns::take_record(std::string_view& text) const {
-  const char* begin = text.data();
-  std::string_view last = take_line(text);
-  // A reference has no line break, but a reason or an address may have one.
-  bool is_open = size_ > 2 && has_odd_quotes(last) && !split(last);
-  while (is_open && !text.empty()) {
-    last = take_line(text);
-    is_open = !has_odd_quotes(last);
-  }
-  return {begin, last.data() + last.size()};
+  // Pairs have no line breaks, but the titles and the header of a wider table may follow them.
+  if (size_ <= 2) return take_any_record(text);
+  const std::string_view first = take_line(text);
+  return has_odd_quotes(first) && !split(first) ? take_until_closed(first, text) : first;
 }
 
 bool ListColumns::has_borders(std::string_view line) const {

@@ -18,6 +18,9 @@ inline constexpr std::string_view kListSeparators[] = {"\t", "\u2502", "|", ";",
 /// Maximum number of different cells of a column that are remembered, and shown.
 inline constexpr std::size_t kValuesMax = 20;
 
+/// Number of bytes within which take_any_record() must find the end of a quoted cell.
+inline constexpr std::size_t kLookaheadBytes = 64 << 10;
+
 constexpr std::array<ColumnRole, kColumnRoles.size()> all_roles() {
   std::array<ColumnRole, kColumnRoles.size()> roles{};
   for (std::size_t i = 0; i < roles.size(); ++i) roles.at(i) = static_cast<ColumnRole>(i);
@@ -28,6 +31,10 @@ inline std::string name_of(ColumnRole role) {
 }
 /// Ignores the case of ASCII letters.
 bool is_among(std::string_view word, const std::vector<std::string>& words);
+
+/// Like ListColumns::take_record(), while the separator is unknown. Joins lines only if the result
+/// is a valid record, so a stray quote in a title does not swallow the header.
+std::string_view take_any_record(std::string_view& text);
 
 /// The cells of a line that matter. A column that the list lacks is empty.
 struct ListRow {

@@ -8,6 +8,7 @@
 #include "base/text/ascii.h"
 #include "cli/lists/table/table_line.h"
 #include "cli/options/values.h"
+#include "services/series/numbering/numbering.h"
 
 namespace ticketd::cli {
 namespace {
@@ -122,6 +123,10 @@ std::optional<DateReadings> read_date(std::string_view text) {
   return readings;
 }
 
+bool is_far_ahead(series::Date date, std::uint64_t now_s) {
+  return !series::check_not_future(series::Definition{}, date, now_s);
+}
+
 DateColumn::DateColumn(std::optional<DateOrder> given) {
   using enum DateOrder;
   for (const DateOrder order : {kDayFirst, kMonthFirst, kYearFirst}) {
@@ -129,7 +134,8 @@ DateColumn::DateColumn(std::optional<DateOrder> given) {
   }
 }
 
-bool DateColumn::add(const DateReadings& readings, std::string_view text) {
+bool DateColumn::add(const DateReadings& readings, std::string_view text,
+                     const DateTest& is_allowed) {
   const auto is_ruled_out = [&](DateOrder order) { return !reading_in(readings, order).is_set(); };
   if (std::ranges::all_of(candidates_, is_ruled_out)) return false;
   std::erase_if(candidates_, is_ruled_out);
@@ -137,12 +143,31 @@ bool DateColumn::add(const DateReadings& readings, std::string_view text) {
     return agreements_of(each.readings) == agreements_of(readings);
   };
   if (std::ranges::none_of(samples_, is_alike)) samples_.push_back({std::string(text), readings});
+  const auto differs = [&](DateOrder order) {
+    return reading_in(readings, order) != reading_in(readings, candidates_.front());
+  };
+  if (is_allowed && std::ranges::any_of(candidates_, differs)) {
+    std::vector<DateOrder> orders = candidates_;
+    std::erase_if(orders,
+                  [&](DateOrder order) { return !is_allowed(reading_in(readings, order)); });
+    allowed_by_lines_.insert(std::move(orders));
+  }
   return true;
 }
 
+std::vector<DateOrder> DateColumn::allowed() const {
+  std::vector<DateOrder> left = candidates_;
+  for (const std::vector<DateOrder>& of_line : allowed_by_lines_) {
+    const auto is_refused = [&](DateOrder order) { return !std::ranges::contains(of_line, order); };
+    if (!std::ranges::all_of(candidates_, is_refused)) std::erase_if(left, is_refused);
+  }
+  return left;
+}
+
 std::vector<DateOrder> DateColumn::orders() const {
+  const std::vector<DateOrder> left = allowed();
   std::vector<DateOrder> orders;
-  for (const DateOrder order : candidates_) {
+  for (const DateOrder order : left.empty() ? candidates_ : left) {
     const auto means_the_same = [&](DateOrder other) {
       return std::ranges::all_of(samples_, [&](const Sample& each) {
         return reading_in(each.readings, order) == reading_in(each.readings, other);
@@ -156,7 +181,10 @@ std::vector<DateOrder> DateColumn::orders() const {
 Status DateColumn::check_order() const {
   const std::vector<DateOrder> possible = orders();
   if (possible.size() == 1) return {};
-  std::string message = "the dates can be read in several orders: add ";
+  std::string message = allowed().empty()
+                            ? "in each order, some dates contradict their numbers or are in the "
+                              "future. To see which, add "
+                            : "the dates can be read in several orders: add ";
   for (const DateOrder order : possible) {
     message.append("--date-order ").append(kDateOrderWords.at(static_cast<std::size_t>(order)));
     message.append(" if ").append(example(order)).append(", or ");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "cli/lists/table/cells.h"
@@ -12,6 +13,7 @@ namespace ticketd::cli {
 namespace {
 
 using CellTest = std::function<bool(const Cell&)>;
+using ListRecords = std::vector<ListRecord>;
 
 struct PairSeparator {
   std::string_view separator;
@@ -22,16 +24,15 @@ struct PairSeparator {
 
 /// References may contain separators, so choose the one that leaves the most valid numbers. If
 /// there are none, a header or a wrong number decides.
-PairSeparator best_separator(std::string_view text, const CellTest& is_number) {
+PairSeparator best_separator(const ListRecords& records, const CellTest& is_number) {
   std::string_view best = " ";
   std::pair<int, int> most;
   int best_pairs = 0;
   bool is_tie = false;
   for (const std::string_view separator : kListSeparators) {
     int pairs = 0, valid = 0, split = 0, decimals = 0;
-    std::string_view rest = text;
-    for (int line = 0; line < kLayoutLines && !rest.empty(); ++line) {
-      const auto cells = ListColumns(separator).split(take_line(rest));
+    for (const ListRecord& record : records) {
+      const auto cells = ListColumns(separator).split(record.text);
       if (!cells || cells->size() < 2) continue;
       const std::string_view last = content_of(cells->back());
       valid += is_number(cells->back()) ? 1 : 0;
@@ -64,28 +65,26 @@ int count_titles(const ListColumns& line, const CellTest& is_number) {
 
 /// Returns the line that looks most like a header: it has many titles, and many lines below it are
 /// as wide. Also returns the number of those lines, including itself.
-std::pair<ListLayout, int> likely_header(std::string_view text, const CellTest& is_number) {
-  std::vector<std::string_view> lines;
-  while (std::ssize(lines) < kLayoutLines && !text.empty()) lines.push_back(take_line(text));
+std::pair<ListLayout, int> likely_header(const ListRecords& records, const CellTest& is_number) {
   std::pair<ListLayout, int> best;
   int most = 0;
   for (const std::string_view separator : kListSeparators) {
     if (separator == " ") continue;
     std::map<std::size_t, int> lines_by_width;
-    for (std::size_t i = lines.size(); i-- > 0;) {
-      if (is_decoration(lines[i]) || is_comment(lines[i])) continue;
-      const std::optional<ListColumns> line = ListColumns::with_titles(lines[i], separator);
+    for (const auto& [text, line_number] : std::views::reverse(records)) {
+      if (is_decoration(text) || is_comment(text)) continue;
+      const std::optional<ListColumns> line = ListColumns::with_titles(text, separator);
       if (!line) continue;
       // Any line is one cell for a wrong separator.
       const bool is_single = line->size() == 1;
       // Empty cells count here, or a table with two filled columns would pass for pairs.
-      const auto cells = cells_of(lines[i], separator, false);
+      const auto cells = cells_of(text, separator, false);
       int& alike = lines_by_width[cells ? cells->size() : line->size()];
       if (!is_single || is_number({line->titles().front()})) ++alike;
       const int score = alike * count_titles(*line, is_number);
       if (score <= most) continue;
       most = score;
-      best = {{ListLayout::Kind::kUnknown, *line, i + 1}, alike};
+      best = {{ListLayout::Kind::kUnknown, *line, line_number}, alike};
     }
   }
   return best;
@@ -95,7 +94,7 @@ std::pair<ListLayout, int> likely_header(std::string_view text, const CellTest& 
 bool is_empty_list_of_pairs(std::string_view text, std::string_view separator) {
   std::string_view last;
   while (!text.empty()) {
-    const std::string_view line = take_line(text);
+    const std::string_view line = take_any_record(text);
     if (without_padding(line).empty() || is_decoration(line) || is_comment(line)) continue;
     if (has_digit(line)) return false;
     last = line;
@@ -106,14 +105,23 @@ bool is_empty_list_of_pairs(std::string_view text, std::string_view separator) {
 
 }  // namespace
 
+std::vector<ListRecord> first_records(std::string_view text) {
+  ListRecords records;
+  for (std::size_t line = 1; records.size() < kLayoutRecords && !text.empty(); ++line) {
+    records.push_back({take_any_record(text), line});
+    line += static_cast<std::size_t>(std::ranges::count(records.back().text, '\n'));
+  }
+  return records;
+}
+
 Result<ListLayout> find_layout(std::string_view text, const ListOptions& options,
                                const CellTest& is_number) {
   using enum ListLayout::Kind;
   const bool has_options = !options.titles.empty();
-  std::string_view rest = text;
+  const ListRecords records = first_records(text);
   ListLayout named;
-  for (std::size_t line = 1; line <= kLayoutLines && !rest.empty(); ++line) {
-    const auto header = ListColumns::of_header(take_line(rest), options);
+  for (const auto& [record, line] : records) {
+    const auto header = ListColumns::of_header(record, options);
     if (!header) continue;
     // A title above the header may happen to be the title of a column.
     const bool is_certain = count_titles(*header, is_number) != 1;
@@ -121,12 +129,12 @@ Result<ListLayout> find_layout(std::string_view text, const ListOptions& options
     if (is_certain) break;
   }
   if (named.kind == kNamed && has_options) return named;
-  const PairSeparator pairs = best_separator(text, is_number);
+  const PairSeparator pairs = best_separator(records, is_number);
   if (named.kind == kNamed)
     return ListLayout{kNamed, ListColumns(pairs.separator), 0, named.columns};
   if (!has_options && is_empty_list_of_pairs(text, pairs.separator))
     return ListLayout{kPairs, ListColumns(pairs.separator)};
-  const auto [header, lines] = likely_header(text, is_number);
+  const auto [header, lines] = likely_header(records, is_number);
   if (lines > 0 && (has_options || (header.columns.size() != 2 && lines > pairs.valid)))
     return header;
   if (has_options) return Error{"no line has the titles that --column names: add a header"};

@@ -20,21 +20,23 @@ ListText::Source ListText::source_of(std::string_view saved) {
 }
 
 Result<std::string_view> ListText::beginning() {
-  while (!is_complete_ && std::ranges::count(text_, '\n') < kLayoutLines) {
+  while (true) {
+    std::string_view below = rest();
+    for (std::size_t i = 0; i < kLayoutRecords; ++i) take_any_record(below);
+    if (!may_continue(below)) return rest();
     if (Status more = read_more(); !more) return more.error();
   }
-  return rest();
 }
 
-Status ListText::read_records(const ListColumns& columns, std::size_t title_lines, ListNotes& notes,
+Status ListText::read_records(const ListColumns& columns, std::size_t header_line, ListNotes& notes,
                               const std::function<Status(std::string_view record)>& read) {
   while (!is_at_end()) {
     std::string_view below = rest();
     // Files that were joined with `cat` have a byte order mark in the middle.
     if (below.starts_with("\ufeff")) below.remove_prefix(3);
     const std::string_view record =
-        notes.line_number < title_lines ? take_line(below) : columns.take_record(below);
-    if (below.empty() && !is_complete_) {  // the record may go on
+        notes.line_number < header_line ? take_any_record(below) : columns.take_record(below);
+    if (may_continue(below)) {
       if (Status more = read_more(); !more) return more;
       continue;
     }

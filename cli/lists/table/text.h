@@ -14,7 +14,7 @@
 
 namespace ticketd::cli {
 
-/// Gives the same text as table_text(), without holding the whole file.
+/// Decodes a file, and splits it into records, without holding all of it.
 class ListText {
  public:
   /// Returns the next bytes of the file as it was saved, and fewer than requested only at its end.
@@ -27,18 +27,23 @@ class ListText {
   /// `saved` must outlive the source.
   static Source source_of(std::string_view saved);
 
-  /// Returns at least the first kLayoutLines lines. The view is valid until read_records().
+  /// Returns at least the first_records(). The view is valid until read_records().
   Result<std::string_view> beginning();
-  /// Calls `read` with each record, and adds its errors and the line number to `notes`. Below the
-  /// first `title_lines`, a quoted cell may continue a record. `read` may change `columns`.
-  Status read_records(const ListColumns& columns, std::size_t title_lines, ListNotes& notes,
+  /// Calls `read` with each record, and adds its errors and the line number to `notes`.
+  /// `columns` apply below `header_line`, and `read` may change them.
+  Status read_records(const ListColumns& columns, std::size_t header_line, ListNotes& notes,
                       const std::function<Status(std::string_view record)>& read);
   /// Returns true from the last record on.
   bool is_at_end() const { return is_complete_ && rest().empty(); }
   bool ends_with_newline() const { return ends_with_newline_; }
+  ListDecoder& decoder() { return decoder_; }
 
  private:
   std::string_view rest() const { return std::string_view(text_).substr(consumed_); }
+  /// Returns true if more text could change the record above `below`.
+  bool may_continue(std::string_view below) const {
+    return !is_complete_ && below.size() < kLookaheadBytes;
+  }
   /// Reads as much again as rest() has, or more. So a long line is searched only a few times.
   Status read_more();
 

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <set>
 
+#include "tests/cli/lists/documents.h"
+
 namespace ticketd::cli {
 namespace {
 
@@ -48,6 +50,52 @@ TEST_CASE("the whole column decides what its dates mean") {
                                  "4 jui 2025", "1,020.00", "1.3.2025 - 31.3.2025", "0000-00-00"}) {
     CHECK_MESSAGE(!read_date(text), text);
   }
+}
+
+TEST_CASE("a list has the only order of dates that its numbers and the calendar allow") {
+  const std::string yearly = "R{year}-{number}", plain = "R{number}";
+  const std::string ambiguous = "several orders", header = "number,date,period\n";
+  // Each row has a format, lines, and their dates or a part of the error.
+  for (const auto& [format, lines, expected] : std::vector<std::array<std::string, 3>>{
+           {yearly, "R2025-1,14.03.25,\nR2025-2,25.04.25,\n", "=2025-03-14=2025-04-25"},
+           {yearly, "R2014-1,14.03.25,\n", "=2014-03-25"},
+           {yearly, "1,14.03.25,2025\n", "=2025-03-14"},
+           {"R{year}{month}-{number}", "R202503-1,03/04/2025,\n", "=2025-03-04"},
+           {plain, "R1,14.03.25,\nR2,31.03.25,\n", "=2025-03-14=2025-03-31"},
+           {yearly, "R2025-1,14.03.25,\nR2025-2,14.03.24,\n", "=2025-03-14=2024-03-14"},
+           // The spelling goes first, so that a check reports the wrong date.
+           {"R{year}{month}-{number}", "R202503-1,03/04/2025,\nR202504-1,14/04/2025,\n",
+            "=2025-04-03=2025-04-14"},
+           {yearly, "R2025-1,03/04/25,\n", "is 2025-03-04, or write"},
+           {yearly, "R2025-1,14.03.25,\nR2025-2,25.03.14,\n", "contradict their numbers"},
+           {plain, "R1,14.03.25,\n", ambiguous},
+           {plain, "R1,01/02/2026,\n", ambiguous}}) {
+    for (const std::string action : {"import", "resume", "check"}) {
+      series::Definition definition{format};
+      definition.restart = series::default_restart(series::Format::parse(format).value());
+      definition.has_ordered_dates = true;
+      ListRules rules = rules_of(action);
+      rules.numberings = rules_for(definition).numberings;
+      rules.now_s = 1'768'000'000;  // January 9, 2026
+      const Result<DocumentList> list = parse_documents(header + lines, rules);
+      std::string result = list ? "" : list.error().message;
+      if (list) {
+        for (const Listed& each : list->series.at("invoices").documents.all())
+          result += "=" + each.date.value().text();
+      }
+      CHECK_MESSAGE(result.contains(expected), action, " ", lines, result);
+    }
+  }
+}
+
+TEST_CASE("the advice on columns offers only the orders of dates that the numbers allow") {
+  const ListRules rules = rules_of("import", "R{year}-{number}");
+  const std::string decided = documents_in("Nr;Datum;Ort\nR2025-1;14.03.25;a\n", rules);
+  CHECK(decided.contains("--column date=Datum"));
+  CHECK(!decided.contains("--date-order"));
+  const std::string open = documents_in("Nr;Datum;Ort\nR2025-1;03.04.25;a\n", rules);
+  CHECK((open.contains("--date-order dmy") && open.contains("--date-order mdy")));
+  CHECK(!open.contains("--date-order ymd"));
 }
 
 TEST_CASE("a column has several orders exactly if they give its dates different meanings") {

@@ -65,7 +65,7 @@ TEST_CASE("a list that could be misread is refused, with its line and the cause"
        {"M\xfcller,I-26-001\n", "not UTF-8"},
        {"a\\b,I-26-001\n", "\\x5c"},
        {"\"=\"\"007\"\"\",I-26-001\n", "formula"},
-       {"\"a\nb\",I-26-001\n", "quote is not closed"},
+       {"\"a\nb\",I-26-001\n", "control characters"},
        {std::string(256, 'x') + ",I-26-001\n", "1 to 255 bytes"},
        {"id,number,date\na,I-26-001,2026-03-01\n", "--column number=number --column reference=id"},
        {"reference,number,Number\n", "'Number#2'"},

@@ -152,5 +152,55 @@ TEST_CASE("a list has the encoding of its byte order mark, or of --encoding, or 
         "/1=a /2=表ポ"}});
 }
 
+TEST_CASE("the encoding matters only in the cells that are used") {
+  const std::string header = "reference;number;state;reason;Empf\xe4nger\r\n", asks = "--encoding";
+  for (const std::string action : {"check", "resume", "import"}) {
+    const std::string named = action + " --column reference=Id --column number=Nr";
+    check_outcomes(
+        {{action, "M\xe4rz;;;;\r\n" + header + "a;R1;;caf\xe9;Caf\xe9\r\n", "/1=a"},
+         {action, header + "a;R1;;;x\r\n\xe9;;draft;;\r\n", "/1=a"},
+         {action + " --encoding windows-1252", "reference,number,x\na,R1,Café\n", "/1=a"},
+         {named + " --where Typ=A", "Id;Nr;Typ\na;R1;A\n\xe9;C1;B\n", "/1=a"},
+         {action, header + "\xe9;R1;;;\r\n", "refused", "'\\xe9' on line 2"},
+         {action, header + "a;R1\xa0;;;\r\n", "refused", asks},
+         {action + " --void Storno", header + "a;R1;Storno\xa0;;\r\n", "refused", asks},
+         {action, "reference,number,state\xa0\na,R1,void\n", "refused", asks},
+         {action, "reference,number,date\na,R1,4. M\xe4rz 2025\n", "refused", asks},
+         {action, "reference,number,fingerprint\na,R1,\xe9\n", "refused", asks},
+         {named + " --where Typ=Gebühr", "Id;Nr;Typ\na;R1;Geb\xfchr\n", "refused", asks},
+         {named + " --column date=Fällig", "Id;Nr;F\xe4llig\na;R1;\n", "refused", asks},
+         // The first reference is valid UTF-8 only by chance.
+         {action, "reference,number,x\n\xd3\xa3,R1," + std::string(200'000, 'x') + "\nb,R2,\xb3\n",
+          "refused", "line 3 is not UTF-8"},
+         // In cp932, the second byte of this letter is a bar.
+         {action, "reference|number|x\na|R1|\x83\x7c\n", "refused", asks}});
+  }
+  const std::string with_reason = header + "a;R1;void;caf\xe9;\r\n";
+  check_outcomes(
+      {{"check", with_reason, "/1=a (void: caf)"},
+       {"resume", with_reason, "refused", asks},
+       {"import", "Nr;Empf\xe4nger;Ort\nR1;a;b\n", "refused", "--column number=Nr"},
+       {"import", "Num\xe9ro;Rue;Lieu\nR1;a;b\n", "refused", "letters of 'Num\\xe9ro'"}});
+}
+
+TEST_CASE("a line break in a quoted cell never starts a header or a row") {
+  const std::string notes = "\"Thanks.\nPlease pay,by,transfer,soon\nnumber\nreference,5\"";
+  const std::string long_notes = '"' + std::string(300, '\n') + "number\n\"";
+  const std::string named = "import --column number=No";
+  check_outcomes(
+      {{"import", "No,Notes,Unit,Currency\nR1," + notes + ",h,EUR\nR2," + notes + ",h,EUR\n",
+        "refused", "--column number=No"},
+       {"import", "No,Notes,Unit\nR1," + long_notes + ",h\n", "refused", "--column number=No"},
+       {named, "No,Notes\nR1," + notes + "\nR2,\n", "/1= /2="},
+       {named, "\"Ash Ltd\nNo,Street\"\nNo,Name,Unit\nR1,a,b\n", "/1="},
+       {named, "\"Sales\nNo,Name,Unit\nR1,5\" disk,b\n", "refused", "line 1: a quote"},
+       {named, "No,\"Net\namount\",Unit\nR1,5,h\nR2\n", "refused", "line 4: "},
+       {"check", "reference,number,\"Net\namount\"\na,R1,5\n", "/1=a"},
+       {"check", "\"x\nR2\ny\"\nreference,number,z\na,R1,\n", "refused", "may be a document"}});
+  ListRules rules = rules_of("import");
+  rules.options.titles[ColumnRole::kNumber] = "Invoice No";
+  CHECK(documents_in("Name,\"Invoice\nNo\",Unit\na,R1,h\n", rules) == "/1=");
+}
+
 }  // namespace
 }  // namespace ticketd::cli

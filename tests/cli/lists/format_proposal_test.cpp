@@ -19,6 +19,7 @@ TEST_CASE("a proposed format prints the numbers of the list, or there is none") 
            {"number\n20250001\n", "{year}{number:4}"},
            {"number,date\n250001,14.03.2025\n", "{yy}{number:4}"},
            {"number,date\nF2503-001,2025-03-14\n", "F{yy}{month}-{number:3}"},
+           {"\"Client\nname\",Invoice No,Notes\nElm,000041,\"a\nnumber\nb\"\n", "{number:6}"},
            {"number\n25-0001\n", "none"},
            {"number\nR1\nC1\n", "none"},
            {"number\n{1}\n", "none"},

@@ -59,8 +59,9 @@ TEST_CASE("an export is read exactly, even if its keys look like the syntax of a
 
 TEST_CASE("a list of sequences may use any line endings, and may have a byte order mark") {
   const Numbers two = {{"", 7}, {"a", 0}};
-  for (const std::string text : {"\t7\na\t0\n", "\t7\r\na\t0\r\n", "\xef\xbb\xbf\t7\na\t0\n",
-                                 "\t7\n\n\na\t0\n\n", "\t7\na\t0\n\t3\n", "\t7\ra\t0\r"}) {
+  for (const std::string text :
+       {"\t7\na\t0\n", "\t7\r\na\t0\r\n", "\xef\xbb\xbf\t7\na\t0\n", "\t7\n\n\na\t0\n\n",
+        "\t7\na\t0\n\t3\n", "\t7\ra\t0\r", "# Z\xe4hler\r\n\"\",7\r\na,0\r\n"}) {
     CHECK(list_of(text).numbers == two);
   }
 }
