@@ -112,7 +112,7 @@ spec:
                   items: [{key: cluster.key, path: cluster.key}, {key: access, path: access}]
       containers:
         - name: ticketd
-          image: ticketd:2.0.0
+          image: ticketd:3.0.0
           resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}
           securityContext:
             allowPrivilegeEscalation: false
@@ -196,7 +196,7 @@ spec:
             - {name: backups, persistentVolumeClaim: {claimName: tickets-backups}}
           containers:
             - name: ticketd
-              image: ticketd:2.0.0
+              image: ticketd:3.0.0
               resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}
               securityContext:
                 allowPrivilegeEscalation: false

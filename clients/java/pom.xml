@@ -4,7 +4,7 @@
 
   <groupId>ticketd</groupId>
   <artifactId>ticketd</artifactId>
-  <version>2.0.0</version>
+  <version>3.0.0</version>
 
   <name>ticketd</name>
   <description>Client for ticketd, which issues ids, invoice numbers and locks</description>

@@ -5,6 +5,7 @@ released/upgrade.toml. See "The last release's manual" in README.md.
     released_manual_test.py -k guides_restore      runs one page
 """
 
+import tomllib
 import unittest
 from collections.abc import Callable
 
@@ -13,9 +14,9 @@ from support.manual import CODE_TESTS, OTHER_TESTS, Reader
 from support.node import ROOT
 from support.released_manual import ReleasedManual, files_of
 
-RELEASED = ROOT / "tests/process/released"
-MANUAL = ReleasedManual(files_of((RELEASED / "commits").read_text("ascii").split()[-1]),
-                        (RELEASED / "upgrade.toml").read_text("utf-8"), OTHER_TESTS + CODE_TESTS)
+CHANGES = (ROOT / "tests/process/released/upgrade.toml").read_text("utf-8")
+MANUAL = ReleasedManual(files_of(tomllib.loads(CHANGES)["release"]), CHANGES,
+                        OTHER_TESTS + CODE_TESTS)
 
 
 class LastRelease(unittest.TestCase):
