@@ -246,6 +246,7 @@ void Replica::on_settled() {
 
 void Replica::follow_changes() {
   machine_.disk().follow_checkpoints();
+  if (peers_.fence().stop() != stop_) follow_fence();
   const std::pair configurations(node_.configuration().index,
                                  node_.committed_configuration().index);
   if (std::exchange(configurations_, configurations) != configurations) {
@@ -271,6 +272,14 @@ void Replica::follow_changes() {
   }
   if (role_ != raft::Role::kLeader) reads_.not_leading();
   leader_calls_.answer_searches();
+}
+
+void Replica::follow_fence() {
+  stop_ = peers_.fence().stop();
+  for (services::Service* service : services_.all) {
+    const std::string why = why_closed_for(service->machine().number());
+    if (!why.empty()) service->fenced(why);
+  }
 }
 
 void Replica::log_role() const {

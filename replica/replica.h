@@ -177,6 +177,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
 
   // Functions that run after a turn, and react to the changes that it made
   void follow_changes();
+  void follow_fence();
   void count_term();
   void log_role() const;
 
@@ -235,6 +236,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Role role_ = raft::Role::kFollower;
   raft::Term role_term_;
   std::optional<raft::MemberId> leader_;
+  fence::Stop stop_ = fence::Stop::kNothing;
 
   /// Time of the last tick of the services.
   raft::Time ticked_at_;

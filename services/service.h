@@ -144,6 +144,9 @@ class Service {
   /// Called when there is a new leader, or when the same leader has begun a new term. Requests to
   /// the previous leader may be lost.
   virtual void leader_changed() {}
+  /// Called when a fence has stopped this service. Must end every wait and connection, because
+  /// their clients would otherwise go on trusting this cluster.
+  virtual void fenced(const std::string& /*why*/) {}
 
   // --- Time and shutdown -------------------------------------------------------------------------
   /// Returns the time at which to call tick(), or nullopt if no call is needed.

@@ -216,7 +216,10 @@ void Connection::take_connect_request(std::string_view frame) {
     append_session_expired(ready_, has_read_only_);
     return end();
   }
-  if (!tree.is_serving()) return end("this node has no contact with a leader");
+  if (!tree.is_serving()) {
+    const std::string closed = tree.host().why_closed();
+    return end(closed.empty() ? "this node has no contact with a leader" : closed);
+  }
   reader_.emplace(tree.host(), tree.listings());
   stage_ = Stage::kEntering;
   const auto timeout_ms = static_cast<std::uint32_t>(std::max(request->timeout_ms, 0));

@@ -152,6 +152,9 @@ void Locks::begin_wait(const Request& request, Wait wait,
         if (!alive || host().life() != services::Life::kServing) {
           return wait.done(interrupted(wait, kShuttingDown));
         }
+        if (std::string closed = host().why_closed(); !closed.empty()) {
+          return wait.done(interrupted(wait, std::move(closed)));
+        }
         wait.index = outcome->index;
         if (has_missed_turn(wait, outcome->locks.at(0))) {
           return wait.done(Unknown{"the owner left the queue before the leader's reply arrived"});
@@ -324,9 +327,11 @@ void Locks::tick(raft::Time now) {
   for (Wait& wait : waits_.take_due(now)) end_wait(std::move(wait));
 }
 
-void Locks::stop() {
-  for (const Wait& wait : waits_.take_all()) wait.done(interrupted(wait, kShuttingDown));
+void Locks::interrupt_waits(const std::string& why) {
+  for (const Wait& wait : waits_.take_all()) wait.done(interrupted(wait, why));
 }
+
+void Locks::stop() { interrupt_waits(kShuttingDown); }
 
 void Locks::close() {
   LeaderService::close();

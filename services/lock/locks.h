@@ -74,6 +74,7 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   void propose() override;
   void hold_back() override;
   void replaced(raft::Index index) override;
+  void fenced(const std::string& why) override { interrupt_waits(why); }
   std::optional<raft::Time> next_deadline() const override;
   void tick(raft::Time now) override;
   void stop() override;
@@ -100,6 +101,7 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   void answer_dequeued(const std::string& name);
   void answer_waits(std::vector<Wait> waits, Verdict verdict);
   void end_wait(Wait wait);
+  void interrupt_waits(const std::string& why);
   void abandon(Wait wait);
   void load(std::string after);
   void finish_loading();

@@ -348,6 +348,11 @@ void Tree::leader_changed() {
   outbox_->send_again();
 }
 
+void Tree::fenced(const std::string& why) {
+  contact_at_.reset();
+  disconnect_all(why);
+}
+
 // --- Time ----------------------------------------------------------------------------------------
 
 std::optional<raft::Time> Tree::next_deadline() const {

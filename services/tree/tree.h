@@ -110,6 +110,7 @@ class Tree final : public services::Service {
   void settled() override;
   void not_leading() override;
   void leader_changed() override;
+  void fenced(const std::string& why) override;
   std::optional<raft::Time> next_deadline() const override;
   void tick(raft::Time now) override;
   void stop() override;
@@ -227,7 +228,8 @@ class Tree final : public services::Service {
   std::deque<Sync> syncs_;
 
   /// Time of the last contact with the leader (see is_in_contact()). At that time, this member had
-  /// reported all client activity to the leader, and had caught up with the leader's log.
+  /// reported all client activity to the leader, and had caught up with the leader's log. Unset
+  /// while the cluster is fenced.
   std::optional<raft::Time> contact_at_;
   /// Clients that wait for Client::on_contact(), by number.
   std::map<std::uint64_t, Client*> held_;

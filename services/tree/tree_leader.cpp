@@ -148,6 +148,8 @@ void Tree::not_leading() {
 void Tree::reply_with_index(std::function<void(services::LeaderReply)> reply) {
   host_->confirm_read([this, reply = std::move(reply)](bool leads) {
     if (!leads) return reply(services::Refusal{});
+    // The other member may not have heard of the fence yet.
+    if (!host_->why_closed().empty()) return reply(std::string());
     const raft::Index index = state().position().index;
     host_->announce(index);
     reply(std::to_string(index.value));
@@ -203,6 +205,7 @@ void Tree::report(raft::Time now) {
 }
 
 void Tree::note_contact(raft::Time at) {
+  if (!host_->why_closed().empty()) return;
   contact_at_ = std::max(at, contact_at_.value_or(at));
   std::erase_if(heard_before_leaving_,
                 [this](const auto& each) { return each.second < *contact_at_; });

@@ -29,7 +29,7 @@ from support.users import Users
 
 NO_NETWORK = network.isolate()
 
-CREATE = 1  # in ZooKeeper's protocol
+CREATE, PING = 1, 11  # in ZooKeeper's protocol
 FAR_HOST = "127.0.0.2"
 # After this long without a leader, a node looks for other clusters again before it serves.
 OUTAGE_S = 9
@@ -404,23 +404,29 @@ class Views(TwoClustersTest):
         self.far.wait_line('"event":"fence_ended"')
         self.assertEqual(["0"], metric(self.far, "ticketd_fenced"))
 
-    @tier("long")
-    def test_a_fence_stops_the_sessions_of_zookeeper_clients(self):
+    def test_a_fence_ends_the_sessions_and_waits_of_clients_that_only_wait(self):
         self.serve()
         self.lose_site()
         self.recover(self.far)
         self.boot()
         self.assert_serves(self.old[0])
-        session = zookeeper_wire.Client((self.old[0].host, self.old[0].zookeeper_port))
+        address = self.old[0].host, self.old[0].zookeeper_port
+        wait_until(lambda: zookeeper_wire.serves(address), "contact with the leader")
+        session = zookeeper_wire.Client(address, timeout=40_000)
         self.addCleanup(session.close)
         session.ask(CREATE, zookeeper_wire.create("/before"))
         self.assertEqual(0, session.reply().error)
-        self.far.rejoin()
-        self.assert_stopped(EVERYTHING, *self.old)
-        session.socket.settimeout(1)
-        with self.assertRaises((zookeeper_wire.Closed, TimeoutError)):
-            session.ask(CREATE, zookeeper_wire.create("/after"))
-            session.reply()
+        lock = f"{self.old[0].url}lock/job?ttl_ms=600000&wait_ms=60000&owner="
+        self.assertEqual(200, curl("-d", "", lock + "ann").status)
+        with ThreadPoolExecutor() as pool:
+            waiter = pool.submit(curl, "-d", "", lock + "bob")
+            wait_until(lambda: metric(self.old[0], "ticketd_lock_waiters") == ["1"], "a waiter")
+            self.far.rejoin()
+            self.assertEqual(504, waiter.result().status)
+            self.assertIn("fenced: ", waiter.result().text)
+        session.ask(PING, xid=-2)
+        self.assertRaisesRegex(zookeeper_wire.Closed, "closed", session.reply)
+        self.assertFalse(zookeeper_wire.serves(address))
 
 
 if __name__ == "__main__":
