@@ -133,7 +133,7 @@ void Session::take(Hello hello) {
     return refuse({Refused::Reason::kTooManyConnections, 0, {}, "too many connections"});
   }
   if (!core_->knows_itself()) {
-    core_->note_early(std::move(hello));
+    core_->options().on_early_hello(hello);
     return refuse_at_start();
   }
   const std::optional<Refused> refused = core_->events()->check_hello(hello);

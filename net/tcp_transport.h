@@ -42,6 +42,11 @@ struct TcpOptions {
   raft::Micros renewal_time = 10'000'000;
   /// Resolves host names. May take long, and may call back on any thread.
   Resolve resolve = resolve_on_thread;
+  /// Called with the greeting of each member that is refused because the node is still starting.
+  std::function<void(const Hello&)> on_early_hello = [](const Hello&) {};
+  /// A caller whose keys or TLS settings differ may be a member too. Called with its address and
+  /// the reason for refusing it, until start().
+  std::function<void(const std::string&)> on_early_mismatch = [](const std::string&) {};
 };
 
 /// Counters for status reports and tests.
@@ -80,11 +85,6 @@ class TcpTransport : public Transport {
   virtual void answer_probes(std::function<Probed(const Probe&)> probed) = 0;
   /// Refuses connections until start(), and tells the callers that this node is waiting to join.
   virtual void turn_away() = 0;
-  /// Returns the greeting of the last member that was refused before start().
-  virtual std::optional<Hello> early_hello() const = 0;
-  /// A caller whose keys or TLS settings differ may be a member. Returns the address of the last
-  /// one before start(), and the reason for refusing it. Returns an empty string if there was none.
-  virtual std::string early_mismatch() const = 0;
   /// Starts to accept and dial connections. `events` must remain valid until close() has returned.
   virtual void start(TransportEvents& events) = 0;
   /// Sets the security settings for new connections, and replaces the existing connections. After

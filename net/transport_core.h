@@ -50,8 +50,6 @@ class TransportCore final : public TcpTransport,
   std::uint16_t port() const override;
   void answer_probes(std::function<Probed(const Probe&)> probed) override;
   void turn_away() override;
-  std::optional<Hello> early_hello() const override { return early_hello_; }
-  std::string early_mismatch() const override { return early_mismatch_; }
   void start(TransportEvents& events) override;
   void set_self(Hello prototype) override;
   void set_peers(std::vector<Peer> peers) override;
@@ -123,9 +121,8 @@ class TransportCore final : public TcpTransport,
   void lost(raft::MemberId peer);
   /// Call this when a link is ready.
   void is_ready(PeerLink& link);
-  void note_early(Hello hello) { early_hello_ = std::move(hello); }
-  void note_mismatch(std::string caller) {
-    if (events_ == nullptr) early_mismatch_ = std::move(caller);
+  void note_mismatch(const std::string& caller) const {
+    if (events_ == nullptr) options().on_early_mismatch(caller);
   }
   void count_drop() { ++counters_.messages_dropped; }
 
@@ -176,8 +173,6 @@ class TransportCore final : public TcpTransport,
   std::function<Probed(const Probe&)> probed_;
   bool accepts_ = false;
   std::optional<Hello> self_;
-  std::optional<Hello> early_hello_;
-  std::string early_mismatch_;
   std::shared_ptr<serve::Listener> listener_;
   std::shared_ptr<serve::ReadySet> ready_set_;
   std::map<raft::MemberId, Links> links_;

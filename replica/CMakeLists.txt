@@ -4,6 +4,7 @@ ticketd_library(replica
           replica.cpp replica_host.cpp restoration.cpp services.cpp verifier.cpp waits.cpp
           machine/clocks.cpp machine/disk_watch.cpp machine/link_trial.cpp machine/links.cpp
           machine/machine.cpp machine/ranking.cpp machine/space.cpp
+          members/callers.cpp
           members/fence.cpp members/fence_text.cpp members/format_upgrades.cpp members/founding.cpp
           members/joining.cpp members/lineage.cpp members/member_book.cpp members/membership.cpp
           members/peers.cpp members/probes.cpp members/search.cpp members/standing.cpp

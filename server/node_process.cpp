@@ -40,7 +40,7 @@ Status NodeProcess::open() {
   if (disk_.was_removed()) exit_code_ = kExitRemoved;
   if (disk_.is_joining()) {
     const bool votes = begin_.how == Begin::How::kJoin && !begin_.learner;
-    join_progress_.emplace(context_, votes, serving_);
+    join_progress_.emplace(context_, peer_security_, votes, serving_);
   }
   return opened;
 }
@@ -60,6 +60,8 @@ Result<raft::Addresses> NodeProcess::listen() {
   signals_.on_hang_up([this] { reloads_.reload_now(); });
   peer_options.security = peer_security_.now();
   peer_options.rights_of = peer_permissions(permissions_.guard());
+  peer_options.on_early_hello = std::bind_front(&replica::Callers::greeted, &disk_.callers());
+  peer_options.on_early_mismatch = std::bind_front(&replica::Callers::mismatched, &disk_.callers());
   auto transport = net::TcpTransport::open(context_, peer_options);
   if (!transport) return transport.error();
   transport_ = std::move(*transport);
@@ -78,13 +80,11 @@ Result<raft::Addresses> NodeProcess::listen() {
   return listening;
 }
 
-/// Runs the job on a new thread, while the event loop answers on the peer port. A member is about
-/// to serve, so its clients wait in the backlog. A node that depends on others may wait for a long
-/// time, so it tells clients that it is not ready.
+/// Runs the job on a new thread, while the event loop answers on the peer port. If the node is
+/// about to serve, its clients wait in the backlog. A node that depends on others may wait for a
+/// long time, so it tells clients that it is not ready.
 void NodeProcess::run_aside(const std::function<void()>& job) {
-  if (disk_.standing() != replica::Standing::kMember || !waits_for_.empty()) {
-    front_ends_.turn_away();
-  }
+  if (!disk_.serves_soon() || !waits_for_.empty()) front_ends_.turn_away();
   transport_->turn_away();
   bool done = false;
   std::packaged_task<void()> task(job);
@@ -121,7 +121,7 @@ void NodeProcess::answer_probes() {
 /// Reports that the node has started, although it has no cluster yet. Otherwise a script that
 /// starts the nodes one at a time would wait forever for the first node.
 void NodeProcess::wait_for_others() {
-  serving_();
+  serving_("");
   report_to_manager();
 }
 

@@ -38,8 +38,7 @@ namespace ticketd::server {
 /// at a time: either the caller of open() and run(), or LoopWriter's standby thread.
 class NodeProcess {
  public:
-  NodeProcess(const NodeOptions& options, const Begin& begin, Signals& signals,
-              std::function<void()> serving)
+  NodeProcess(const NodeOptions& options, const Begin& begin, Signals& signals, Serving serving)
       : options_(options), begin_(begin), signals_(signals), serving_(std::move(serving)) {}
   ~NodeProcess() {
     // Ignore further stop signals, because the node has already stopped. If it is about to start
@@ -81,7 +80,7 @@ class NodeProcess {
   const NodeOptions& options_;
   const Begin& begin_;
   Signals& signals_;
-  std::function<void()> serving_;
+  Serving serving_;
 
   asio::io_context context_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_{context_.get_executor()};
@@ -113,8 +112,6 @@ class NodeProcess {
                    [this](const std::function<void()>& job) { run_aside(job); },
                    {.opened = [this] { answer_probes(); },
                     .needs_others = [this] { wait_for_others(); },
-                    .early_hello = [this] { return transport_->early_hello(); },
-                    .early_mismatch = [this] { return transport_->early_mismatch(); },
                     .waits =
                         [this](const std::string& reason) {
                           waits_for_ = reason;

@@ -71,9 +71,9 @@ int NodeProcess::run() {
         ListWatch::Callbacks{[this] { return probed(); }, [this] { forget_cluster(); }});
   }
   if (join_progress_) {
-    join_progress_->start(replica.membership());
+    join_progress_->start(replica, disk_.resumes() ? begin_.contact : "");
   } else {
-    serving_();
+    serving_("");
   }
   exit_code_ = kExitOk;
   context_.run();
@@ -134,6 +134,8 @@ void NodeProcess::end(replica::End why, const std::string& message) {
   const bool expected = why == replica::End::kRemoved && member_->replica().membership().leaving();
   if (expected) {
     logger::info("{}", told);
+  } else if (why == replica::End::kRemoved) {
+    logger::critical("{}", describe_removal(options_.path));
   } else {
     logger::critical("{}", told);
   }
@@ -175,10 +177,9 @@ void NodeProcess::finish() {
   context_.stop();
 }
 
-int run_node(const NodeOptions& options, const Begin& begin, Signals& signals,
-             std::function<void()> serving) {
-  const auto once = [&serving] {
-    if (const auto first = std::exchange(serving, nullptr)) first();
+int run_node(const NodeOptions& options, const Begin& begin, Signals& signals, Serving serving) {
+  const auto once = [&serving](const std::string& caveat) {
+    if (const auto first = std::exchange(serving, nullptr)) first(caveat);
   };
   while (true) {
     NodeProcess process(options, begin, signals, once);

@@ -133,13 +133,15 @@ struct Begin {
 
 class Signals;
 
+/// Reports that the node has started. `caveat` is empty, or a note for whoever has started it.
+using Serving = std::function<void(const std::string& caveat)>;
+
 /// Runs a node until it gets a stop signal, is removed from the cluster, or fails. Returns the exit
 /// code.
 ///
 /// `serving` is called once, normally when the node begins to serve clients. With kJoin, the call
-/// comes when the node is a voter or a learner that has caught up. With kByList, the call comes as
-/// soon as the node has to wait for other nodes, because those nodes may be started later.
-int run_node(const NodeOptions& options, const Begin& begin, Signals& signals,
-             std::function<void()> serving);
+/// comes when the node has joined (see JoinProgress). With kByList, the call comes as soon as the
+/// node has to wait for other nodes, because those nodes may be started later.
+int run_node(const NodeOptions& options, const Begin& begin, Signals& signals, Serving serving);
 
 }  // namespace ticketd::server

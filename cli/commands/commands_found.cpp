@@ -10,6 +10,7 @@
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
 #include "net/exchange.h"
+#include "replica/members/callers.h"
 #include "server/join/prober.h"
 
 namespace ticketd::cli {
@@ -20,7 +21,7 @@ int found(const FoundCommand& command, const net::Security& security) {
   bool has_permitted = false;
   for (std::string said;; std::this_thread::sleep_for(kBetweenPolls)) {
     const std::vector<replica::ProbeResult> results = server::probe_all(command.cluster, security);
-    std::string awaited;
+    std::string awaited, objection;
     for (std::size_t i = 0; i < results.size(); ++i) {
       const std::string& address = command.cluster[i];
       const std::optional<net::Probed>& node = results[i].answer;
@@ -28,9 +29,13 @@ int found(const FoundCommand& command, const net::Security& security) {
         return print(has_permitted ? "the new cluster is open\n"
                                    : "nothing was changed: " + address + " has a cluster\n");
       }
+      if (node && replica::is_objection(node->waits_for)) {
+        objection = address + " is waiting for " + escaped(node->waits_for);
+      }
       if (!awaited.empty() || (node && node->state == State::kEmpty)) continue;
       awaited = node ? "the cluster to open" : address + ": " + escaped(results[i].silence);
     }
+    if (!objection.empty()) return fail(Error{"no cluster was founded, because " + objection});
     if (awaited.empty()) {
       // Only the first node starts a cluster. It checks the others again.
       (void)net::probe(command.cluster.front(), net::Clock::now() + kPermitTimeout, security,

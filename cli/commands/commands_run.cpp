@@ -28,7 +28,7 @@ namespace {
 /// redirected, or empty.
 int run_here(const RunCommand& command, const ReadAgain& read_again,
              std::optional<PidFile> pid_file, const std::string& log_file,
-             const std::function<void()>& tell) {
+             const server::Serving& tell) {
   server::hold_signals();
   store::prepare_restart();
   NodeLog log(log_file, command.log_format);
@@ -49,7 +49,7 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
   begin.follows_damage = store::was_restarted();
   begin.force = begin.force && !begin.follows_damage;
   bool published = true;
-  const int code = server::run_node(command.node, begin, signals, [&] {
+  const int code = server::run_node(command.node, begin, signals, [&](const std::string& caveat) {
     if (pid_file) {
       if (Status placed = pid_file->publish(); !placed) {
         logger::error("{}; shutting down", placed.error().message);
@@ -59,7 +59,7 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
       }
     }
     if (!command.next_start.empty()) logger::info("{}", command.next_start);
-    tell();
+    tell(caveat);
   });
   return published ? code : server::kExitError;
 }
@@ -93,7 +93,8 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   if (!forks || cannot_run(command)) {
     store::allow_restart(is_first_program);  // MemberDisk must count the last one first
     const bool is_daemon = command.daemonize && !forks;
-    return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "", [] {});
+    return run_here(command, read_again, std::move(pid_file), is_daemon ? log_file : "",
+                    [](const std::string& /*caveat*/) {});
   }
   const bool may_wait = command.begin.how == server::Begin::How::kByList &&
                         !command.node.found.has_value() && !store::holds_data(path);
@@ -104,10 +105,10 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   }
   // A restarted program could not tell its parent that it serves. So a child that finds damage
   // before that exits, and the parent starts a second one, which checks everything.
-  const DaemonBody child = [&](const std::function<void()>& serving) {
-    return run_here(command, read_again, std::move(pid_file), log_file, [&serving] {
+  const DaemonBody child = [&](const server::Serving& serving) {
+    return run_here(command, read_again, std::move(pid_file), log_file, [&](const auto& caveat) {
       store::allow_restart(true);
-      serving();
+      serving(caveat);
     });
   };
   Result<int> code = run_in_background(log_file, child);

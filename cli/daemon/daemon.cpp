@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstdio>
 #include <cstring>
 #include <utility>
@@ -79,11 +80,10 @@ Status detach(int log) {
   if (Status detached = detach(log); !detached) {
     print_error(detached.error().message);
   } else {
-    code = body([&pipe] {
-      const char serving = 1;
+    code = body([&pipe](const std::string& note) {
       // Ignore errors, because the parent may have exited. The write cannot raise SIGPIPE, because
       // this process still has the pipe's read end open.
-      [[maybe_unused]] const ssize_t written = ::write(pipe.number(), &serving, 1);
+      [[maybe_unused]] const ssize_t written = ::write(pipe.number(), note.c_str(), note.size() + 1);
       pipe.close();
     });
   }
@@ -104,14 +104,15 @@ void repeat_log(int log, off_t from) {
 }
 
 /// Waits for the child to report that it is serving requests. Returns true if the report arrives,
-/// and false if the child exits first.
+/// and false if the child exits first. Prints the report's note.
 bool heard_serving(int pipe) {
-  char byte = 0;
+  std::array<char, PIPE_BUF> note{};
   ssize_t count = 0;
   do {
-    count = ::read(pipe, &byte, 1);
+    count = ::read(pipe, note.data(), note.size() - 1);
   } while (count < 0 && errno == EINTR);
-  return count == 1;
+  if (count > 1) print_note(note.data());
+  return count > 0;
 }
 
 int be_parent(pid_t child, int pipe, int log, off_t log_from) {

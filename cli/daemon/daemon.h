@@ -9,8 +9,8 @@
 namespace ticketd::cli {
 
 /// The main function of the background process. Returns its exit code. Must call `serving` as soon
-/// as the node serves requests. The parent process then exits.
-using DaemonBody = std::function<int(std::function<void()> serving)>;
+/// as the node serves requests. The parent process then prints `note` unless it is empty, and exits.
+using DaemonBody = std::function<int(std::function<void(const std::string& note)> serving)>;
 
 /// Opens a log file for appending, and creates it if necessary. On failure, returns -1 and sets
 /// errno.

@@ -33,7 +33,8 @@ copy of everything but never votes; joining again without --learner makes it a v
     {CommandName::kFound, "found", "", "let the empty nodes of --cluster start a new cluster",
      R"(Nodes with a --cluster list never start a new cluster by themselves, so lost disks cannot make
 the numbers start over. This command lets them do it once. It waits until all nodes of --cluster
-run, and returns when the cluster is open. If a node has data, it changes nothing.
+run, and returns when the cluster is open. If a node has data, it changes nothing. It fails if a
+member of an earlier cluster has called one of the nodes.
 
 Use it only for the first start. After all disks were lost, see `ticketd restore --help`.
 

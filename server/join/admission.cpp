@@ -10,6 +10,7 @@
 
 #include "base/log/logger.h"
 #include "base/random_id.h"
+#include "base/text/escaped.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
 #include "services/ticket/command.h"
@@ -127,6 +128,12 @@ Result<store::DirectoryLock> start_over(store::DirectoryLock lock) {
 
 Error no_database(const Begin& begin) {
   return Error{"No database available. Please start or join a cluster." + begin.advice};
+}
+
+std::string describe_removal(const std::string& path) {
+  return "this node was removed from the cluster, so its data cannot serve again. To add it anew, "
+         "run `ticketd drop --path " +
+         shell_quoted(path) + "`, and then its `join` line, or its start with --cluster";
 }
 
 Status check_identity(const store::Opened& opened, const std::string& path, const Begin& begin) {

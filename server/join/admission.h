@@ -25,6 +25,9 @@ Result<store::DirectoryLock> start_over(store::DirectoryLock lock);
 /// Returns the error for a directory that has no node to start.
 Error no_database(const Begin& begin);
 
+/// Returns the message for a node that has learned of its removal, with the steps to join again.
+std::string describe_removal(const std::string& path);
+
 /// Fails if `start` or `join` asks for a different node than the one in the directory.
 Status check_identity(const store::Opened& opened, const std::string& path, const Begin& begin);
 

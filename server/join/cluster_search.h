@@ -19,7 +19,7 @@ bool had_member(const std::string& path);
 raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin);
 
 /// Fails if the node must not found a cluster although no member has greeted it. For `mismatch`,
-/// see net::TcpTransport::early_mismatch().
+/// see net::TcpOptions::on_early_mismatch.
 Status check_may_found(const NodeOptions& options, const Begin& begin, const std::string& mismatch);
 
 }  // namespace ticketd::server

@@ -48,11 +48,12 @@ std::optional<std::size_t> own_list_index(const NodeOptions& options) {
 }
 
 ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
-                     std::uint64_t process, RunBlocking run_blocking,
+                     std::uint64_t process, replica::Callers& callers, RunBlocking run_blocking,
                      std::function<void(const std::string&)> waits,
                      std::function<bool()> take_permission)
     : options_(options),
       security_(security),
+      callers_(callers),
       run_blocking_(std::move(run_blocking)),
       waits_(std::move(waits)),
       take_permission_(std::move(take_permission)) {
@@ -65,7 +66,9 @@ ListEntry::ListEntry(const NodeOptions& options, const PeerSecurity& security,
 void ListEntry::wait_for(const std::string& reason) {
   const Clock::time_point now = Clock::now();
   if (reason != reason_) waits_(reason);
-  if (!reason.empty() && (reason_.empty() || now >= logged_at_ + kSayAgain)) {
+  // An objection must not wait behind a message that advises `ticketd found`.
+  const bool is_urgent = replica::is_objection(reason) && !replica::is_objection(reason_);
+  if (!reason.empty() && (reason_.empty() || is_urgent || now >= logged_at_ + kSayAgain)) {
     logger::info("waiting for {}", reason);
     logged_at_ = now;
   }
@@ -101,7 +104,9 @@ Result<replica::Verdict> ListEntry::next_step() {
     const bool settled = results.size() > 1 || is_settled(results.front());
     const bool is_permitted = take_permission_();
     node_.may_found = options_.found == true || is_permitted;
-    replica::Verdict verdict = replica::decide_by_list(node_, results);
+    replica::Verdict verdict =
+        callers_.review(replica::decide_by_list(node_, results), node_, results,
+                        std::chrono::microseconds(kBetweenPolls).count());
     if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();
     if (verdict.act == replica::Verdict::Act::kFound && !settled) {
       wait_for(std::to_string(kWrongAtMost.count()) + " s, to check whether " +

@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "net/transport.h"
+#include "replica/members/callers.h"
 #include "replica/members/founding.h"
 #include "server/join/admission.h"
 #include "server/security/peer_security.h"
@@ -36,8 +37,8 @@ class ListEntry {
   /// reason for waiting whenever that changes, and with an empty string when the wait is over.
   /// `take_permission` returns true if `ticketd found` has asked since its previous call.
   ListEntry(const NodeOptions& options, const PeerSecurity& security, std::uint64_t process,
-            RunBlocking run_blocking, std::function<void(const std::string&)> waits,
-            std::function<bool()> take_permission);
+            replica::Callers& callers, RunBlocking run_blocking,
+            std::function<void(const std::string&)> waits, std::function<bool()> take_permission);
 
   /// Founds or joins a cluster, and returns once the membership is stored on the disk.
   Result<Entered> enter(store::LmdbDisk& disk, const raft::Addresses& listening);
@@ -65,6 +66,7 @@ class ListEntry {
   const NodeOptions& options_;
   const PeerSecurity& security_;
   replica::ListedNode node_;
+  replica::Callers& callers_;
   const RunBlocking run_blocking_;
   const std::function<void(const std::string&)> waits_;
   const std::function<bool()> take_permission_;

@@ -14,7 +14,6 @@
 #include "replica/members/joining.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
-#include "server/join/cluster_search.h"
 #include "server/loop_writer.h"
 #include "store/files/file_system.h"
 #include "store/files/restart.h"
@@ -56,6 +55,12 @@ Standing MemberDisk::standing() const {
   return disk_ != nullptr ? replica::standing_of(disk_->opened()) : Standing::kDamaged;
 }
 
+bool MemberDisk::serves_soon() const {
+  const StartStep step = replica::decide_start(standing(), begin_.how);
+  return step == StartStep::kServe || (step == StartStep::kFound &&
+                                       time_to_listen(options_, begin_) < options_.request_timeout);
+}
+
 Status MemberDisk::take_step(StartStep step) {
   switch (step) {
     case StartStep::kRefuse:
@@ -76,6 +81,7 @@ Status MemberDisk::take_step(StartStep step) {
     case StartStep::kRepair:
       return repair();
     case StartStep::kServe:
+      is_resuming_ = true;
       return resume();
   }
   UNREACHABLE("unknown step");
@@ -128,7 +134,7 @@ Status MemberDisk::found_unless_called() {
                  options_.path, listen_time / 1'000);
   }
   if (listen_for_call(listen_time)) return join_caller();
-  const Status allowed = check_may_found(options_, begin_, callbacks_.early_mismatch());
+  const Status allowed = check_may_found(options_, begin_, callers_.last_mismatch());
   if (allowed) {
     logger::info("starting a new cluster, which has issued no numbers");
     return found_cluster(*disk_, begin_.node, addresses_, {});
@@ -148,14 +154,14 @@ Status MemberDisk::found_unless_called() {
 /// Counts rounds instead of reading the clock, so that a pause of the process does not count.
 bool MemberDisk::listen_for_call(raft::Micros time) {
   constexpr raft::Micros kRound = 100'000;
-  for (raft::Micros spent = 0; spent < time && !callbacks_.early_hello(); spent += kRound) {
+  for (raft::Micros spent = 0; spent < time && !callers_.last_greeting(); spent += kRound) {
     run_blocking_([&] { std::this_thread::sleep_for(std::chrono::microseconds(kRound)); });
   }
-  return callbacks_.early_hello().has_value();
+  return callers_.last_greeting().has_value();
 }
 
 Status MemberDisk::join_caller() {
-  const net::Hello call = callbacks_.early_hello().value();
+  const net::Hello call = callers_.last_greeting().value();
   const std::string id = std::to_string(call.to.node.value);
   const std::string known =
       "the member at " + call.addresses.peer + " knows this address as node " + id;
@@ -224,7 +230,8 @@ Status MemberDisk::open_database(store::DirectoryLock lock) {
 ListEntry MemberDisk::answer_probes() {
   callbacks_.opened();
   const auto take_permission = [this] { return std::exchange(is_founding_permitted_, false); };
-  return {options_, security_, process_, run_blocking_, callbacks_.waits, take_permission};
+  return {options_,      security_,        process_,       callers_,
+          run_blocking_, callbacks_.waits, take_permission};
 }
 
 Status MemberDisk::follow_list() {
@@ -286,7 +293,7 @@ Status MemberDisk::request_readmission() {
         !confirm_membership(*disk_->opened().identity, *asking, security_, time_to_join(options_));
   });
   // Rejoining would undo the removal, or displace another node that now has the same id.
-  if (was_removed_) return Error{"this node was removed from the cluster"};
+  if (was_removed_) return Error{describe_removal(options_.path)};
   const auto joined = ask_to_join(*asking);
   if (!joined) return joined.error();
   if (Status reset = disk_->start_over(replica::admitted_as(*asking, *joined)); !reset)

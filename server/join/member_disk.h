@@ -11,8 +11,10 @@
 
 #include "net/exchange.h"
 #include "raft/configuration.h"
+#include "replica/members/callers.h"
 #include "replica/members/standing.h"
 #include "server/join/admission.h"
+#include "server/join/cluster_search.h"
 #include "server/join/list_entry.h"
 #include "server/join/repair.h"
 #include "server/run.h"
@@ -30,10 +32,6 @@ class MemberDisk {
     std::function<void()> opened;
     /// Called when this node cannot continue until other nodes are running.
     std::function<void()> needs_others;
-    /// See net::TcpTransport::early_hello().
-    std::function<std::optional<net::Hello>()> early_hello;
-    /// See net::TcpTransport::early_mismatch().
-    std::function<std::string()> early_mismatch;
     /// Called with the reason why the node is waiting, and with an empty string when the wait ends.
     std::function<void(const std::string& reason)> waits;
   };
@@ -48,7 +46,8 @@ class MemberDisk {
         security_(security),
         process_(process),
         run_blocking_(std::move(run_blocking)),
-        callbacks_(std::move(callbacks)) {}
+        callbacks_(std::move(callbacks)),
+        callers_(options.cluster, time_to_listen(options, begin)) {}
 
   /// Call this first. If the program was restarted because of damage, checks all data.
   void prepare(const store::DirectoryLock& lock);
@@ -68,6 +67,8 @@ class MemberDisk {
 
   /// Requires prepare().
   Repairs& repairs() { return *repairs_; }
+  /// Must be told of the calls that the node refuses until open() returns.
+  replica::Callers& callers() { return callers_; }
 
   /// The addresses that this node advertises.
   const raft::Addresses& addresses() const { return addresses_; }
@@ -77,6 +78,10 @@ class MemberDisk {
   replica::Standing standing() const;
   /// Returns true while the node is joining a cluster.
   bool is_joining() const { return is_joining_; }
+  /// Returns true if the node serves with its stored data, without having asked for admission.
+  bool resumes() const { return is_resuming_; }
+  /// Returns true if the node needs no other one, and should serve within --request-timeout.
+  bool serves_soon() const;
 
   /// Deletes the node's data, so that the next attempt starts from scratch. Used if the cluster has
   /// refused the node, or has never opened.
@@ -110,6 +115,7 @@ class MemberDisk {
   const std::uint64_t process_;
   const RunBlocking run_blocking_;
   const Callbacks callbacks_;
+  replica::Callers callers_;
 
   std::string local_;
   raft::Addresses addresses_;
@@ -121,6 +127,7 @@ class MemberDisk {
   bool is_restart_uncounted_ = false;
   std::vector<net::Peer> contacts_;
   bool is_joining_ = false;
+  bool is_resuming_ = false;
   bool was_removed_ = false;
   bool is_founding_permitted_ = false;
 };

@@ -15,7 +15,7 @@
 namespace ticketd::cli {
 namespace {
 
-using Serving = std::function<void()>;
+using Serving = std::function<void(const std::string&)>;
 
 /// The exit code and standard error of a process that called run_in_background().
 struct Outcome {
@@ -71,7 +71,7 @@ TEST_CASE("the parent exits with 0 once the daemon is ready, and the daemon keep
   const Meeting go_on;
   const Meeting done;
   const Outcome outcome = started(directory, [&](const Serving& serving) {
-    serving();
+    serving("");
     go_on.wait();
     std::fputs("late\n", stderr);
     done.reached();
@@ -82,6 +82,16 @@ TEST_CASE("the parent exits with 0 once the daemon is ready, and the daemon keep
   go_on.reached();
   done.wait();
   CHECK(read_file(directory / "log") == "late\n");
+}
+
+TEST_CASE("the parent prints the note with which the daemon reports that it is ready") {
+  const TemporaryDirectory directory;
+  const Outcome outcome = started(directory, [](const Serving& serving) {
+    serving("no leader has answered");
+    return 5;
+  });
+  CHECK(outcome.code == 0);
+  CHECK(outcome.standard_error == "no leader has answered\n");
 }
 
 TEST_CASE("if a daemon fails to start, the parent prints its errors and returns its exit code") {

@@ -9,7 +9,8 @@ import unittest
 from support import network
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import NotConnected, curl, ticket
-from support.node import LEADING, VOTER, ticketd
+from support.node import LEADING, VOTER, shared_key, ticketd
+from support.suggested_commands import follow
 
 NO_NETWORK = network.isolate()
 
@@ -63,6 +64,45 @@ class ListedNodes(ProcessTest):
             node.rejoin(*self.list, wait=False)
         self.assertEqual(2, ticket(self.cluster.leader()))
 
+    def lose_all_but_a_learner(self, key=()):
+        """Returns the learner. The listed nodes are empty, and run without a key."""
+        first, learner = self.nodes[0], self.cluster.add(4)
+        first.security = learner.security = list(key)
+        learner.join(first.start(), "--learner")
+        self.assertEqual(1, ticket(learner))
+        self.cluster.wait_equal()
+        first.kill()
+        shutil.rmtree(first.directory)
+        first.security = []
+        # Only the last one is called, so the one that founds must learn of that.
+        self.list = ("--cluster", ",".join(node.peer for node in reversed(self.nodes)))
+        for node in self.nodes:
+            node.rejoin(*self.list, wait=False)
+        return learner
+
+    def test_nothing_is_founded_once_a_member_of_an_earlier_cluster_has_called(self):
+        learner = self.lose_all_but_a_learner()
+        named = f"no cluster was founded.*node 4 has called from {learner.peer}"
+        self.assert_exit(1, ticketd("found", *self.list), named)
+        learner.stop()
+        refusal = self.assert_exit(1, ticketd("found", *self.list), named)
+        self.assertFalse(any(node.logged(FOUNDS) for node in self.nodes))
+
+        self.assert_exit(0, follow(refusal.err, "recover", learner))
+        learner.rejoin()
+        node = self.nodes[0]
+        node.stop()
+        node.rejoin("--cluster", f"{self.list[1]},{learner.peer}").wait_line(VOTER)
+        self.assertLess(1, ticket(node))
+
+    def test_nothing_is_founded_while_a_member_with_the_lost_key_calls(self):
+        learner = self.lose_all_but_a_learner(shared_key())
+        self.assert_exit(1, ticketd("found", *self.list), "a caller from .* may be its member")
+        self.assertFalse(any(node.logged(FOUNDS) for node in self.nodes))
+        learner.stop()
+        wait_until(lambda: "all nodes on the" in why_not_ready(self.nodes[0]), "silence")
+        self.assertEqual("the new cluster is open\n", ticketd("found", *self.list).out)
+
     def test_the_printed_defaults_found_nothing_and_do_not_stop_start(self):
         node, other = self.nodes[:2]
         config = self.cluster.directory / "config"
@@ -111,6 +151,15 @@ class StartLine(ProcessTest):
         self.assertLess(2.2, time.monotonic() - began)
         node.wait_line(LEADING)
         self.assertEqual(1, ticket(node))
+
+    def test_a_request_waits_while_the_node_listens_unless_that_takes_too_long(self):
+        patient = self.new_cluster().add(1, "--request-timeout", 60_000)
+        self.start(patient).wait_line(LISTENS)
+        answer = curl("-d", "", f"{patient.url}seq/a")
+        self.assertEqual((200, "0"), (answer.status, answer.text.strip()))
+        slow = self.new_cluster(0, "--election-timeout", 60_000).add(1)
+        self.start(slow).wait_line(LISTENS)
+        self.assertEqual(503, curl("-d", "", f"{slow.url}seq/a").status)
 
     def test_a_node_on_a_port_that_no_member_can_know_does_not_listen(self):
         node = self.new_cluster().add(1)

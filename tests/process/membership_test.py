@@ -6,6 +6,7 @@ from support.harness import ProcessTest, main, scaled, wait_until
 from support.http_client import curl, ticket
 from support.load import Load
 from support.node import LEADING, VOTER, ticketd
+from support.suggested_commands import follow
 
 
 class Joining(ProcessTest):
@@ -250,6 +251,33 @@ class Leaving(ProcessTest):
         self.assert_exit(0, ticketd("drop", "--yes", "--path", node.directory))
         node.join(cluster.leader())
         cluster.wait_voters(1, 2, 3)
+
+    def join_as_daemon(self, node, contact):
+        return ticketd(*node.command_line("join", contact.peer, "--id", node.id, "--daemonize"))
+
+    def test_join_with_the_data_of_a_removed_node_fails_and_names_drop(self):
+        cluster = self.new_cluster(2)
+        first, removed = cluster[1], cluster[2]
+        last = cluster.add(3)
+        self.assert_exit(0, first.ticketd("remove", removed.id))
+        self.assertEqual(3, removed.wait_exit())
+        self.assert_exit(3, self.join_as_daemon(removed, first), "was removed.*`ticketd drop")
+        # Now only the contact can tell, because the node knows no member.
+        last.join(first)
+        self.assert_exit(0, ticketd("leave", "--path", first.directory))
+        self.assertEqual(0, first.wait_exit())
+        refusal = self.assert_exit(3, self.join_as_daemon(removed, last), "was removed")
+        self.assert_exit(0, follow(refusal.err, "drop"))
+        self.assert_exit(0, self.join_as_daemon(removed, last))
+        cluster.wait_voters(2, 3)
+
+    def test_join_lines_restart_a_whole_cluster_and_say_if_no_leader_has_confirmed(self):
+        cluster = self.new_cluster(2)
+        first, second = cluster[1], cluster[2]
+        cluster.kill()
+        self.assert_exit(0, self.join_as_daemon(second, first), "no leader has confirmed")
+        self.assertNotIn("no leader has", self.assert_exit(0, self.join_as_daemon(first, second)).err)
+        self.assertEqual(1, ticket(second))
 
     def test_a_leader_can_be_removed(self):
         cluster = self.new_cluster(3)

@@ -7,7 +7,7 @@ ticketd_test(replica_recovery GROUP replica COSTLY
   LINKS replica store_fixture store)
 
 ticketd_test(replica GROUP replica SLOW_CASES COSTLY
-  SOURCES backups_test.cpp cluster_traffic_test.cpp entry_latency_test.cpp duplicate_filter_test.cpp
+  SOURCES backups_test.cpp callers_test.cpp cluster_traffic_test.cpp entry_latency_test.cpp duplicate_filter_test.cpp
           forwarder_test.cpp founding_test.cpp member_book_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
           replica_disk_reads_test.cpp replica_test.cpp replica_groups_test.cpp round_trips_test.cpp space_advice_test.cpp
@@ -21,7 +21,8 @@ ticketd_test(replica_models GROUP replica COSTLY
   SOURCES conditions_model_test.cpp limits_model_test.cpp waiting_model_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_fence COSTLY SOURCES fence_test.cpp keep_test.cpp LINKS sites_fixture)
+ticketd_test(replica_fence COSTLY SOURCES fence_test.cpp fenced_clients_test.cpp keep_test.cpp
+  LINKS sites_fixture)
 
 ticketd_test(replica_two_clusters LABELS gate
   SOURCES two_clusters_ledger.cpp two_clusters_race.cpp two_clusters_test.cpp

@@ -174,4 +174,8 @@ BUGS = (
         Edit("cli/commands/foreign_data.cpp",
              "node.answer && node.answer->state == net::Probed::State::kOpen",
              "node.answer.has_value()"),), test="tests/process/other_servers_test.py"),
+    Bug("earlier-member-is-forgotten",
+        "a cluster is founded once the member of an earlier one has been silent for a moment", (
+        Edit("replica/members/callers.cpp", "suspect_.clear();", "suspect_ = member_ = {};"),),
+        test="test_replica"),
 )
