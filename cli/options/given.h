@@ -53,6 +53,8 @@ struct Given {
     origins[option.index()] = std::move(origin);
   }
   const Origin& origin(Option option) const { return origins[option.index()]; }
+  /// Returns true for `found = yes`. That value is for one start, so nothing may save or repeat it.
+  bool permits_founding(Option option) const { return option == "found" && flag(option); }
   /// Returns the option as the user wrote it, such as "--raft-port", "TICKETD_RAFT_PORT" or
   /// "ticketd.conf:7: raft_port".
   std::string named(Option option) const;

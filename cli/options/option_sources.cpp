@@ -149,6 +149,18 @@ Status check_switches(const Given& given) {
   return {};
 }
 
+/// A file or a variable also applies to a later start, at which the volume may be missing.
+Status check_found(const Given& given) {
+  if (!given.permits_founding("found") ||
+      given.origin("found").source == Origin::Source::kCommandLine) {
+    return {};
+  }
+  return Error{given.named("found") +
+               ": yes is only allowed on the command line, because a node that has lost its data "
+               "would repeat all numbers. Remove this setting. For a new cluster, run `ticketd "
+               "found` once, or add --found yes to the first start"};
+}
+
 /// Returns a time or a size in the form that scripts expect from `ticketd config`: a bare number.
 /// A TIME may also be a whole number with one letter. Returns any other value unchanged.
 std::string canonical(const OptionRow& row, const std::string& text) {
@@ -170,6 +182,7 @@ Result<std::vector<std::string>> add_sources(Given& given, const Surroundings& s
   if (Status checked = check_texts(given); !checked) return checked.error();
   if (Status added = add_file(given, surroundings); !added) return added.error();
   if (Status checked = check_switches(given); !checked) return checked.error();
+  if (Status checked = check_found(given); !checked) return checked.error();
   return ignored;
 }
 
@@ -204,6 +217,10 @@ std::string config_text(const Given& given, const std::vector<std::string>& igno
   std::string text;
   for (const Setting& setting : settings_of(given)) {
     const OptionRow& row = *setting.option;
+    if (given.permits_founding(row)) {
+      text += with_origin("# --found yes", "command line, for one start only");
+      continue;
+    }
     for (const std::string& value : setting.values) {
       text += with_origin(config_line(row, value), setting.origin);
     }

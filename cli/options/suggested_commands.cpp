@@ -15,7 +15,7 @@ namespace {
 /// Returns true if a suggested command must repeat the option. --path and --config must be repeated
 /// even if they come from the environment, because sudo clears the environment.
 bool must_be_typed(const Given& given, Option option) {
-  if (!given.has(option)) return false;
+  if (!given.has(option) || given.permits_founding(option)) return false;
   const Origin::Source source = given.origin(option).source;
   return source == Origin::Source::kCommandLine ||
          (source == Origin::Source::kEnvironment && (option == "path" || option == "config"));

@@ -103,6 +103,11 @@ TEST_CASE("a node without data suggests a new cluster only for the default direc
   CHECK_FALSE(contains(beginning_in(empty / ".", {"--found", "no"}), "ticketd start"));
 }
 
+TEST_CASE("a suggested command repeats --found no, but never --found yes") {
+  CHECK(commands_of({"--found", "no"}, kPath).start().contains("--found no"));
+  CHECK_FALSE(commands_of({"--found", "yes"}, kPath).start().contains("--found"));
+}
+
 TEST_CASE("in a clone, the suggested new cluster does not write to the sources") {
   const TemporaryDirectory clone;
   std::filesystem::create_directory(clone / "store");

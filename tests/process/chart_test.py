@@ -106,6 +106,11 @@ class Founding(ChartTest):
             self.assert_refused("upgrade with --set newCluster=false", *api, "--is-upgrade", NEW)
             self.assert_nodes_wait(*api, "--is-upgrade")
 
+    def test_the_options_cannot_let_empty_nodes_start_a_cluster(self):
+        for value in ("yes", "true"):
+            self.assert_refused("options.found=yes would repeat", f"--set=options.found={value}")
+        self.assertIn("StatefulSet/tickets", self.render("--set=options.found=no"))
+
     def test_a_chart_that_is_only_rendered_has_no_job_and_no_hook(self):
         self.assertEqual([], [name for name in self.render("--set", "existingSecret=own", NEW)
                               if name.startswith(("Job/", "ConfigMap/"))])

@@ -93,6 +93,9 @@ volumeMounts:
 {{- /* YAML reads `no` as false, and Helm would print 2000000 as 2e+06. */}}
 {{- if kindIs "bool" $value }}{{ $value = ternary "yes" "no" $value }}{{ end }}
 {{- if kindIs "float64" $value }}{{ $value = toJson $value }}{{ end }}
+{{- if and (eq (lower $name) "found") (eq (toString $value) "yes") }}
+{{- fail "options.found=yes would repeat all numbers after a loss of the volumes. Remove it, or add --set options.found=no. Only for a first installation, add --set newCluster=true" }}
+{{- end }}
 - {name: TICKETD_{{ $name | upper | replace "-" "_" }}, value: {{ quote $value }}}
 {{- end }}
 {{- end }}
