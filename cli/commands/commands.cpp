@@ -22,6 +22,7 @@
 #include "server/run.h"
 #include "server/security/peer_security.h"
 #include "server/security/security_check.h"
+#include "store/files/file_system.h"
 
 namespace ticketd::cli {
 namespace {
@@ -170,6 +171,7 @@ int run_command_line(int argument_count, const char* const* arguments) try {
   }
   surroundings.read_file = [](const std::string& path) { return read_text_file(path); };
   surroundings.addresses_of = server::look_up;
+  surroundings.is_in_memory = store::is_in_memory;
   surroundings.service_file = service_configuration();
   surroundings.has_default_node =
       !surroundings.service_file.empty() && holds_node(Option("path")->fallback);

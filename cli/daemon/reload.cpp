@@ -39,15 +39,14 @@ Configuration::Configuration(const RunCommand& command, ReadAgain read_again)
       read_again_(std::move(read_again)),
       host_(command.node.host),
       stays_on_loopback_(stays_on_loopback(host_, server::look_up)),
-      is_open_(command.node.security.open_access) {}
+      has_access_file_(!command.node.security.access.empty()) {}
 
 Status Configuration::check_protection(const server::NodeOptions& node) const {
   if (!stays_on_loopback_ && !may_face_network(node.security)) return unprotected(host_, node);
-  if (!is_open_ || node.security.open_access) return {};
-  // A node keeps its old rules and keys while a new file is wrong. This node would stay open,
-  // although its options say that it is closed.
+  if (has_access_file_ || node.security.access.empty()) return {};
+  // A node keeps its old rules and keys while a new file is wrong. Its client ports or its peer
+  // port would stay open, although its options say that it is closed.
   if (const auto keys = server::check_security_files(node.security); !keys) return keys.error();
-  if (node.security.access.empty()) return {};
   const auto rules = server::read_access_file(node.security.access);
   return rules ? Status() : rules.error();
 }
@@ -107,7 +106,7 @@ std::optional<server::NodeOptions> Configuration::reload() {
   }
   if (!any_changed) logger::info("reloaded {}: no option has changed", file_);
   if (!any_at_once) return std::nullopt;
-  is_open_ = command.node.security.open_access;
+  has_access_file_ = !command.node.security.access.empty();
   set_log_level(read->log.level);
   return command.node;
 }

@@ -37,8 +37,8 @@ class Configuration {
   /// The host on which the node listens. A reload does not change it.
   const std::string host_;
   const bool stays_on_loopback_;
-  /// True while --open-access is in effect.
-  bool is_open_;
+  /// True while an access file is in effect, and so the peer port requires TLS.
+  bool has_access_file_;
 };
 
 }  // namespace ticketd::cli

@@ -160,8 +160,8 @@ inline constexpr OptionRow kOptions[] = {
      "peer addresses of all nodes (at most 9), including this one, separated by commas. Use the "
      "same list on every node. Nodes without data join the cluster, or wait for `ticketd found`"},
     {kNode, "found", 0, "ANSWER", nullptr, FIELD(node.found, .choices = "yes no"),
-     "yes: empty nodes of --cluster start a new cluster without `ticketd found`, also after they "
-     "have lost their disks. no: not even `start` begins one"},
+     "no: not even `start` begins a new cluster. yes, only on the command line of a first start: "
+     "empty nodes of --cluster begin one without `ticketd found`"},
     {kNode, "shutdown_delay", 0, "TIME", "0", FIELD(node.shutdown_delay),
      "after SIGTERM, serve for this long while /readyz returns 503, so that load balancers notice "
      "first"},
@@ -196,10 +196,10 @@ inline constexpr OptionRow kOptions[] = {
      "TLS for clients: off, accept (TLS and plain text on the same port) or require [require "
      "with --tls-cert, otherwise off]"},
     {kSecurity, "access", 0, "FILE", nullptr, FIELD(node.security.access),
-     "file with users and permissions, the same on all nodes"},
+     "file with users and permissions, the same on all nodes. Needs --cluster-key or --peer-cert"},
     {kSecurity, "open_access", 0, nullptr, nullptr, FIELD(node.security.open_access),
      "make everybody who can reach a port an admin. Without it, a node that listens beyond "
-     "loopback needs --access, and --cluster-key or --peer-cert"},
+     "loopback needs --access"},
     {kProcess, "daemonize", 'd', nullptr, nullptr, FIELD(run.daemonize),
      "run in the background once the node is ready, and log to DIR/ticketd.log"},
     {kProcess, "pid_file", 'i', "FILE", nullptr, FIELD(run.pid_file),

@@ -200,8 +200,7 @@ ListCommand list_command(Values& values) {
 Command status_command(Values& values) {
   const Given& given = values.given;
   if (!given.flag("live")) {
-    return StatusCommand{target(values), values.is_json(), given.flag("check"),
-                         given.has("cluster") && values.fields.node.found == true};
+    return StatusCommand{target(values), values.is_json(), given.flag("check")};
   }
   for (const Option other : {Option("output"), Option("check")}) {
     if (given.has(other)) values.wrong("--live cannot be combined with " + spelled(other));
@@ -367,10 +366,9 @@ Result<Invocation> parse_arguments(const std::vector<std::string>& arguments,
   }
   if (checks) check_files(surroundings, values);
   if (values.fault()) return *values.fault();
-  const server::NodeOptions& node = values.fields.node;
-  if ((checks || runs) && !may_face_network(node.security) &&
-      !stays_on_loopback(node.host, surroundings.addresses_of)) {
-    return unprotected(node.host, node);
+  if (checks || runs) {
+    const Status safe = check_protection(values.fields.node, surroundings);
+    if (!safe) return safe.error();
   }
   if (runs) std::get<RunCommand>(invocation.command).ignored = *ignored;
   if (go_line) go_line->complete(std::get<RunCommand>(invocation.command), *given);

@@ -227,8 +227,6 @@ struct StatusCommand {
   bool json = false;
   /// Only check whether the cluster is healthy. The exit code shows the result.
   bool check = false;
-  /// See status::StatusView.
-  bool may_found = false;
 };
 
 /// The command `status --live`.
@@ -369,6 +367,10 @@ struct Surroundings {
   /// Resolves --host. Returns an empty list if that fails.
   std::function<std::vector<std::string>(const std::string& host)> addresses_of =
       [](const std::string&) { return std::vector<std::string>(); };
+  /// Returns true if the data directory is in memory.
+  std::function<bool(const std::string& path)> is_in_memory = [](const std::string&) {
+    return false;
+  };
 };
 
 /// `arguments` does not contain the program's name. All errors are usage errors.

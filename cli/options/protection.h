@@ -1,14 +1,19 @@
-// The rule that keeps a node from being open by accident: beyond loopback it needs TLS on its peer
-// port and an access file, or --open-access.
+// The rules that keep a node from being unsafe by accident. An access file needs TLS on the peer
+// port. A node beyond loopback needs both, or --open-access, and its data must be on a disk.
 #pragma once
 
 #include <string>
 
 #include "base/result.h"
+#include "cli/options/options.h"
 #include "server/join/host_advice.h"
 #include "server/run.h"
 
 namespace ticketd::cli {
+
+/// Fails if a node must not start with these options. The first line of the error makes sense
+/// alone, and the other lines have the steps to take.
+Status check_protection(const server::NodeOptions& node, const Surroundings& surroundings);
 
 /// Returns true if `host` stands for loopback addresses only. Returns false for a name that does
 /// not resolve, because it may lead anywhere later.

@@ -10,9 +10,11 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <string_view>
+#include <system_error>
 
 #include "store/files/file.h"
 
@@ -69,12 +71,25 @@ Status check_mount(const std::string& path) {
   return {};
 }
 
+bool is_in_memory(const std::string& path) {
+  std::error_code fault;
+  std::filesystem::path place =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(path, fault), fault);
+  struct statfs status{};
+  while (::statfs(place.c_str(), &status) != 0) {
+    if (!place.has_relative_path()) return false;
+    place = place.parent_path();
+  }
+  const auto type = static_cast<std::uint32_t>(status.f_type);
+  return type == TMPFS_MAGIC || type == RAMFS_MAGIC;
+}
+
 std::optional<std::string> file_system_warning(const std::string& path) {
   struct statfs status {};
   if (::statfs(path.c_str(), &status) != 0) return std::nullopt;
   const auto type = static_cast<std::uint32_t>(status.f_type);
   const std::string place = "the data directory " + path + " is ";
-  if (type == TMPFS_MAGIC || type == RAMFS_MAGIC) {
+  if (is_in_memory(path)) {
     return place +
            "in memory, so the data is lost when the machine stops. Choose a directory on a disk "
            "with --path";

@@ -13,6 +13,9 @@ namespace ticketd::store {
 /// does not reach the file server's disk.
 Status check_mount(const std::string& path);
 
+/// Returns true if the directory is on a tmpfs or ramfs, or would be if it were created.
+bool is_in_memory(const std::string& path);
+
 /// Returns a warning if the directory is on a network file system, in memory, or on an overlay that
 /// may lose its contents.
 std::optional<std::string> file_system_warning(const std::string& path);

@@ -77,7 +77,7 @@ std::string sample(const OptionRow& row) {
 std::string others_of(std::string_view name) {
   std::string ports = "redis_port = 7001\nzookeeper_port = 7002\n";
   if (name == "cluster") return ports + "open_access = yes\n";
-  if (name == "peer_tls") return ports + "cluster_key = a\n";
+  if (name == "peer_tls" || name == "access") return ports + "cluster_key = a\n";
   if (name.starts_with("peer_")) return ports + "peer_cert = a\npeer_ca = b\n";
   if (name.starts_with("tls_") || name.starts_with("client_")) return ports + "tls_cert = a\n";
   return ports;

@@ -164,13 +164,6 @@ TEST_CASE("unusual but valid node options are accepted, such as port 0 or host 0
   parsed<RunCommand>("--election-timeout 99 --heartbeat 33");
 }
 
-TEST_CASE("'status --cluster' assumes that nodes may create a cluster only if --found is yes") {
-  CHECK_FALSE(parsed<StatusCommand>("status --check").may_found);
-  CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1").may_found);
-  CHECK(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found yes").may_found);
-  CHECK_FALSE(parsed<StatusCommand>("status --check --cluster a:1,b:1 --found no").may_found);
-}
-
 TEST_CASE("a node with a --cluster list listens at an address that the other nodes can reach") {
   CHECK(parsed<RunCommand>("--cluster 127.0.0.1:1,localhost:2").node.host == "127.0.0.1");
   CHECK(parsed<RunCommand>("--cluster [fd00::1]:1,[fd00::2]:1 --open-access").node.host == "::");

@@ -1,4 +1,4 @@
-// A node that listens beyond loopback must be closed, or open on purpose.
+// The options with which a node refuses to start, because it would be open or lose its numbers.
 #include <doctest/doctest.h>
 
 #include <map>
@@ -17,6 +17,7 @@ std::string refusal_of(const std::string& line) {
   Surroundings surroundings;
   surroundings.read_file = [](const std::string&) { return Result(std::string("* - take\n")); };
   surroundings.addresses_of = [&](const std::string& host) { return names[host]; };
+  surroundings.is_in_memory = [](const std::string& path) { return path.starts_with("memory"); };
   const Result<Invocation> invocation = parse_arguments(split(line), surroundings);
   return invocation ? "" : invocation.error().message;
 }
@@ -56,12 +57,53 @@ TEST_CASE("a node beyond loopback needs TLS on its peer port and an access file,
   }
 }
 
+TEST_CASE("an access file needs TLS on the peer port, also on loopback") {
+  for (const std::string node : {"", "start --id 1", "join here:1 --id 2", "--check-config",
+                                 "-H ::1", "--cluster 127.0.0.1:1", "--saddr :1"}) {
+    CAPTURE(node);
+    for (const char* keyless : {" --access a", " --access a --tls-cert c"}) {
+      const std::string refusal = refusal_of(node + keyless);
+      CHECK(refusal.starts_with("an access file needs a cluster key"));
+      CHECK(refusal.contains("ticketd key"));
+    }
+    for (const char* proof : {" --cluster-key k", " --peer-cert c --peer-ca c"}) {
+      const std::string line = node + " --access a" + proof;
+      CAPTURE(line);
+      CHECK(refusal_of(line) == "");
+      for (const char* mode : {"off", "accept", "prefer"}) {
+        const std::string refusal = refusal_of(line + " --peer-tls " + mode);
+        CHECK(refusal.starts_with("an access file needs `peer_tls = require`"));
+        CHECK_FALSE(refusal.contains("ticketd key"));
+      }
+    }
+  }
+}
+
+TEST_CASE("a node beyond loopback keeps its data in memory only with low durability") {
+  for (const std::string node :
+       {"-P memory -H there", "-P memory start --id 1 -H ::",
+        "-P memory join here:1 --id 2 -H both", "-P memory --cluster there:1",
+        "-P memory --check-config -H there", "--dir memory --raddr 192.0.2.1:2"}) {
+    for (const char* security : {" --open-access", " --access a --cluster-key k"}) {
+      const std::string line = node + security;
+      CAPTURE(line);
+      CHECK(refusal_of(line).contains("is in memory"));
+      CHECK(refusal_of(line + " --durability medium").contains("is in memory"));
+      CHECK(refusal_of(line + " --durability low") == "");
+    }
+  }
+  for (const char* line : {"-P memory", "-P memory -H here", "-P disk -H there --open-access"}) {
+    CAPTURE(line);
+    CHECK(refusal_of(line) == "");
+  }
+}
+
 TEST_CASE("commands that run no node accept the options of an unprotected one") {
   for (const std::string command :
        {"status", "status --live", "config", "backup f", "recover --forward 1", "verify", "drop",
         "restore f --id 1 --forward 1", "leave", "next", "found", "key", "token app"}) {
     CAPTURE(command);
-    CHECK(refusal_of(command + " --cluster there:1 -H 0.0.0.0") == "");
+    CHECK(refusal_of(command + " --cluster there:1 -H 0.0.0.0 -P memory --access a") == "");
   }
 }
 

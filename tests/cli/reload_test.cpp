@@ -102,18 +102,43 @@ TEST_CASE("a reload cannot open a node that listens beyond loopback by accident"
     for (const std::string& security :
          {key, access, key + access + "peer_tls = prefer\n", std::string()}) {
       CHECK_FALSE(node.change(now + security));
-      CHECK(contains(node.log, "the host 192.0.2.1 is not a loopback address"));
-      CHECK(contains(node.log, "or --open-access; keeping the current options"));
+      const bool fails_on_loopback_too = now != host && security.contains(access);
+      CHECK(contains(node.log, fails_on_loopback_too
+                                   ? "an access file needs"
+                                   : "the host 192.0.2.1 is not a loopback address"));
+      CHECK(contains(node.log, "; keeping the current options"));
     }
   }
   CHECK(node.change(host + "open_access = yes\n"));
 }
 
 TEST_CASE("a reload on loopback needs no protection, unless the next start would") {
-  Running node("access = a\n");
+  Running node("cluster_key = k\naccess = a\n");
   CHECK_FALSE(node.change("host = 192.0.2.1\n"));
   CHECK(contains(node.log, "keeping the current options"));
   CHECK(node.change(""));
+}
+
+TEST_CASE("a reload on loopback never leaves an access file with a peer port in plain text") {
+  const TemporaryDirectory directory;
+  std::ofstream(directory / "key") << tls::new_cluster_key();
+  std::ofstream(directory / "access") << "* - take\n";
+  const std::string key = "cluster_key = " + directory / "key" + "\n";
+  const std::string lost_key = "cluster_key = no/such/key\n";
+  const std::string access = "access = " + directory / "access" + "\n";
+  Running node("");
+  CHECK_FALSE(node.change(access));
+  CHECK(contains(node.log, "an access file needs a cluster key"));
+  CHECK_FALSE(node.change(lost_key + access));
+  // This reload changes the options, but the port stays in plain text until the key can be read.
+  CHECK(node.change(lost_key));
+  CHECK_FALSE(node.change(lost_key + access));
+  CHECK(contains(node.log, "cannot read the cluster key no/such/key"));
+  CHECK(node.change(key + access));
+  CHECK_FALSE(node.change(access));
+  CHECK_FALSE(node.change(key + access + "peer_tls = prefer\n"));
+  CHECK(contains(node.log, "an access file needs `peer_tls = require`"));
+  CHECK(node.change(key + "peer_tls = prefer\n"));
 }
 
 TEST_CASE("a reload does not call an open node closed while it cannot read the new files") {

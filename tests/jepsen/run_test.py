@@ -27,7 +27,8 @@ def can_unshare(namespace):
 
 class RunTest(unittest.TestCase):
     def setUp(self):
-        self.results = tempfile.TemporaryDirectory()
+        # Nodes on virtual hosts refuse to keep their data in memory, where /tmp may be.
+        self.results = tempfile.TemporaryDirectory(dir="/var/tmp")
         self.addCleanup(self.results.cleanup)
 
     def command(self):

@@ -15,8 +15,8 @@ struct Scratch {
   Scratch(const Scratch&) = delete;
   Scratch& operator=(const Scratch&) = delete;
 
-  const std::filesystem::path path = std::filesystem::temp_directory_path() /
-                                     ("ticketd-jepsen-test-" + std::to_string(::getpid()));
+  /// Nodes on virtual hosts refuse to keep their data in memory, where /tmp may be.
+  const std::filesystem::path path = "/var/tmp/ticketd-jepsen-test-" + std::to_string(::getpid());
 };
 
 }  // namespace ticketd::jepsen

@@ -199,6 +199,9 @@ class Containers(unittest.TestCase):
         self.assertIsNone(isolation.enter_namespaces(mounts=True))
         self.assertIsNone(isolation.mount_tmpfs(self.directory, 4096))
         self.addCleanup(isolation.unmount, self.directory)
+        # The nodes refuse to keep their data in memory.
+        self.volumes = Path(self.enterContext(
+            tempfile.TemporaryDirectory(prefix="ticketd-test-", dir="/var/tmp")))
         # Compose builds from the same context and Dockerfile as the script.
         self.assertEqual({"context": "..", "dockerfile": "package/Dockerfile"},
                          self.services["key"]["build"])
@@ -219,8 +222,8 @@ class Containers(unittest.TestCase):
         return container
 
     def compose_up(self) -> list[Container]:
-        self.assertEqual(0, self.start(self.services["key"], 4, self.directory).process.wait(20))
-        return [self.start(self.services[f"tickets-{number}"], number, self.directory)
+        self.assertEqual(0, self.start(self.services["key"], 4, self.volumes).process.wait(20))
+        return [self.start(self.services[f"tickets-{number}"], number, self.volumes)
                 for number in (1, 2, 3)]
 
     @staticmethod
@@ -250,7 +253,7 @@ class Containers(unittest.TestCase):
     def check_compose(self) -> None:
         nodes = self.compose_up()
         self.found(nodes)
-        secrets = {file: file.read_bytes() for file in (self.directory / "key").iterdir()}
+        secrets = {file: file.read_bytes() for file in (self.volumes / "key").iterdir()}
         token = nodes[0].run("head", "-n", "1", "/key/app.token").stdout.strip()
         self.assert_only_the_token_gets_ids_and_locks(nodes[1], token)
         self.assertEqual(["1", "2", "3"], [node.post("", token) for node in nodes])
@@ -271,7 +274,7 @@ class Containers(unittest.TestCase):
                        cwd=self.directory, check=True)
         nodes = []
         for number in (1, 2, 3):
-            machine = self.directory / f"machine-{number}"
+            machine = self.volumes / f"machine-{number}"
             machine.mkdir()
             (machine / "secrets").symlink_to(self.directory / "secrets")
             nodes.append(self.start(service_of(options), number, machine))

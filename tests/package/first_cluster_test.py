@@ -15,7 +15,7 @@ from pathlib import Path
 
 from deb_test import BUILD, ROOT
 from machines import Network, write_program
-from root_test import FAST, packages, require_mmdebstrap
+from root_test import packages, require_mmdebstrap
 
 WITH_TLS = [f"tickets-{number}.example" for number in (1, 2, 3)]
 END = "--- end of a block at "
@@ -38,7 +38,8 @@ class FirstCluster(unittest.TestCase):
         require_mmdebstrap()
         packages.require("ip", "iproute2")
         packages.require(f"/{CRON_FILES[0]}", "cron")
-        directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir=FAST))
+        # The nodes refuse to keep their data in memory, where /tmp may be.
+        directory = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir="/var/tmp"))
         cls.addClassCleanup(shutil.rmtree, directory)
         cls.network = Network(directory, WITH_TLS)
 
@@ -128,7 +129,9 @@ class FirstCluster(unittest.TestCase):
         prepare, = blocks(section("docs/operating/running.md", "Replace a machine"))
         healthy = "until ticketd status --check | grep 'healthy: 3 of 3'; do sleep 0.2; done"
         self.network.type_at(name, "systemctl disable --now ticketd")
-        self.network.mount(name, "/var/lib/ticketd", "--types=tmpfs", "--options=mode=755")
+        disk = self.network.directory / "new-disk"
+        disk.mkdir(0o755)
+        self.network.mount(name, "/var/lib/ticketd", "--bind", source=disk)
         self.network.type_at(name, new_disk + healthy)
         self.network.type_at(name, f"""systemctl disable --now ticketd
             rm /tmp/enabled-timer

@@ -120,11 +120,11 @@ class Network:
             cleanup.callback(isolation.kill_daemons)
             yield
 
-    def mount(self, name: str, path: str, *options: str) -> None:
+    def mount(self, name: str, path: str, *options: str, source: Path | None = None) -> None:
         """Makes a directory of a machine a mount point. The machines themselves lack `mount`."""
         process, target = (self._bin / name).read_text("ascii"), f"{self.directory}/{name}{path}"
-        subprocess.run(["nsenter", "-t", process, "--mount", "mount", *options, target, target],
-                       check=True)
+        subprocess.run(["nsenter", "-t", process, "--mount", "mount", *options, source or target,
+                        target], check=True)
 
     def type(self, commands: str, *arguments: str) -> str:
         """Runs commands on the user's own computer, in `directory`. Returns their output."""

@@ -90,8 +90,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
 
     def download(self, name, period):
         return self.cluster[1].ticketd("series", "list", name, "--csv",
-                                       *([f"--period={period}"] if period else []),
-                                       env={"TICKETD_TOKEN": self.access.secrets["root"]}).out
+                                       *([f"--period={period}"] if period else [])).out
 
     def choose_names_and_permissions(self, number):
         # Sequences and series may share names. Redis tells counters from locks by the "n".

@@ -37,12 +37,8 @@ def by_transaction(users, user, node, key):
 
 
 def by_command(users, user, node, key):
-    options = []
-    if user:
-        options = ["--token-file", users.file.with_name(user)]
-        options[1].write_text(users.secrets[user], "ascii")
-        options[1].chmod(0o600)
-    return int(node.ticketd("next", "orders", "--idempotency-key", key, *options).out)
+    words = ("next", "orders", "--idempotency-key", key)
+    return int((users.ticketd(user, node, *words) if user else node.ticketd(*words)).out)
 
 
 WAYS = (by_http, by_redis, by_transaction, by_command)
@@ -54,7 +50,7 @@ class KeysOfUsers(ProcessTest):
         cluster = self.new_cluster(0, "--redis-forward")
         users = Users(cluster.directory / "access", ann="take", bob="take")
         users.write("take observe admin", ann="take", bob="take")
-        cluster.options += ["--access", users.file]
+        cluster.options += users.node_options()
         for node_id, program in enumerate(programs, 1):
             node = cluster.add(node_id, redis=True)
             node.program = program

@@ -216,27 +216,25 @@ class Credentials(ProcessTest):
     def test_ticketd_lock_needs_the_cluster_key_or_a_token_that_permits_the_lock(self):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", cron="lock:jobs/*")
-        node = cluster.add(1, "--access", users.file).start()
+        node = cluster.add(1, *users.node_options()).start()
         def attempt(name, *options, **keywords):
             return ticketd("lock", name, "--cluster", node.peer, *options, "--", "true",
                            cwd=cluster.directory, **keywords)
-        token = {"TICKETD_TOKEN": users.secrets["cron"]}
+        token = users.environment("cron")
         self.assert_exit(0, attempt("jobs/a", env=token))
         self.assert_exit(ERROR, attempt("other", env=token), "user cron may not lock other")
         for name, code, message in (("jobs/a", 0, None), ("other", 1, "may not lock other")):
-            self.assert_exit(code, node.ticketd("unlock", name, env=token), message)
+            self.assert_exit(code, users.ticketd("cron", node, "unlock", name), message)
         self.assert_exit(ERROR, attempt("a", "--token-file", "missing"), "missing")
         node.stop()
         self.assert_exit(ERROR, attempt("a", "--request-timeout", 200), "no node answers")
-        key = cluster.directory / "key"
-        key.write_text(ticketd("key").out, "ascii")
-        node.rejoin("--cluster-key", key)
+        node.rejoin()
         self.assert_exit(ERROR, attempt("a"), "--cluster-key")
         # The error still mentions the missing key if another listed member is down.
         both = f"{node.peer},127.0.0.1:{isolation.free_port()}"
         self.assert_exit(ERROR, attempt("a", "--peer", both, "--request-timeout", 1000 * SLOWDOWN),
                          "--cluster-key")
-        self.assert_exit(0, attempt("a", "--cluster-key", key))
+        self.assert_exit(0, attempt("a", *node.security))
 
 
 class ThreeNodes(ProcessTest):

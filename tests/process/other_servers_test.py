@@ -101,6 +101,7 @@ class StartLines(ProcessTest):
         access.write_text(ticketd("token", "shop").out.splitlines()[1] + "\n")
         member = self.cluster.add(1, "--access", access, redis=True).start()
         node = self.others[0]
+        node.options += member.security
         message = node.run_until("names no leader.*", "--join", member.redis_address)[0]
         self.assertEqual(1, node.wait_exit())
         follow_to_start(message, "join", node, HOST_PORT=member.peer)

@@ -16,7 +16,7 @@ import time
 from support import http_client, peer_client, redis_client, zookeeper_wire
 from support.figures import report
 from support.harness import SLOWDOWN, Cluster, ProcessTest, close_cleanly, main
-from support.node import ticketd
+from support.node import shared_key, ticketd
 from support.peer_client import varint
 from support.zookeeper_requests import READ, Acl, Mode, Op, encode
 
@@ -76,7 +76,7 @@ HTTP = [
     ("Accept", 16 * KIB, "200", lambda n: http("GET /livez", "Accept: " + repeated('a;"",', n))),
     ("Connection", 16 * KIB, "200", lambda n: http("GET /livez", "Connection: " + "," * n)),
     ("segments", 16 * KIB, "404", lambda n: http("GET /series" + repeated("/a", n))),
-    ("query", 16 * KIB, "200", lambda n: http("GET /seq?" + repeated("%61&", n))),
+    ("query", 16 * KIB, "200", lambda n: http("GET /livez?" + repeated("%61&", n))),
     ("form of keys", 64 * KIB, "200", lambda n: http("POST /seq/", body=repeated("key={}&", n))),
     ("form of a lock", 64 * KIB, "400", lambda n: http("POST /lock/a", body=repeated("+&", n))),
     ("chunks", 64 * KIB, "200", lambda n: chunked("1\r\n&\r\n" * n)),
@@ -215,7 +215,7 @@ class LinearTime(ProcessTest):
         return send
 
     def test_access_files(self):
-        self.check(ACCESS, self.command_with_file("--check-config", "--access"))
+        self.check(ACCESS, self.command_with_file("--check-config", *shared_key(), "--access"))
 
     def test_configuration_files(self):
         self.check(CONFIGURATION,

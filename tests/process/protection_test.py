@@ -1,17 +1,20 @@
 #!/usr/bin/python3
-"""No node is open by accident. A cluster on several machines is closed under load, both on this
-release and before its upgrade. tests/cli/protection_test.cpp has the table of options."""
+"""No node is open, or keeps its numbers in memory, by accident. A cluster is closed under load, both
+on this release and before its upgrade.
+tests/cli/protection_test.cpp has the table of options."""
 
 import os
 import re
+import shutil
 import signal
 import subprocess
 import unittest
+from pathlib import Path
 
 import releases
 from support import isolation
 from support.figures import STEADY_LEADER
-from support.harness import TICKETD, ProcessTest, main, scaled, wait_until
+from support.harness import SLOWDOWN, TICKETD, ProcessTest, main, scaled, wait_until
 from support.http_client import curl, ticket
 from support.load import Load
 from support.network import Network, isolate
@@ -23,6 +26,7 @@ from support.users import reload, replace
 NO_NETWORK = isolate() or isolation.enter_namespaces(mounts=True)
 
 REFUSAL = "is not a loopback address"
+NEEDS_KEY = "an access file needs a cluster key"
 
 
 def files_in(directory):
@@ -43,6 +47,10 @@ class OneNode(ProcessTest):
     def setUp(self):
         self.cluster = self.new_cluster()
         self.directory = self.cluster.directory
+
+    def run_in_shell(self, *commands):
+        subprocess.run(["sh", "-ec", "\n".join(commands)], cwd=self.directory, check=True,
+                       capture_output=True, env={"PATH": f"{TICKETD.parent}:{os.environ['PATH']}"})
 
     def test_a_refused_start_changes_nothing_and_is_not_repeated_by_systemd(self):
         old = self.cluster.add(1).start()
@@ -68,8 +76,7 @@ class OneNode(ProcessTest):
         message = ticketd(*node.command_line("start", "--id", 1), under=node.under).err
         self.assertRegex(message, "--open-access instead. That makes everybody an admin")
         *commands, options, _ = indented_lines(message)
-        subprocess.run(["sh", "-ec", "\n".join(commands)], cwd=self.directory, check=True,
-                       capture_output=True, env={"PATH": f"{TICKETD.parent}:{os.environ['PATH']}"})
+        self.run_in_shell(*commands)
         node.start(*options.split())
         token = (self.directory / "app.token").read_text("ascii").splitlines()[0]
         for target in ("seq/orders", "lock/job?owner=me"):
@@ -88,6 +95,40 @@ class OneNode(ProcessTest):
             self.assert_exit(2, ticketd("--host", host, "--check-config", cwd=self.directory),
                              REFUSAL)
         self.assertEqual(1, ticket(self.cluster.add(1, host="here").start()))
+
+    def test_the_commands_of_the_refusal_keep_local_users_from_bypassing_an_access_file(self):
+        (self.directory / "access").write_text("* - take\n", "ascii")
+        node = self.cluster.add(1, "--access", "access")
+        for words in (["--check-config"], ["start", "--id", 1]):
+            refused = ticketd(*node.command_line(*words), cwd=self.directory)
+            self.assert_exit(2, refused, NEEDS_KEY)
+        self.assertFalse(node.directory.exists())
+        command, options = indented_lines(refused.err)
+        self.run_in_shell(command)
+        node.start(*options.split())
+        self.assertEqual(1, ticket(node))
+        self.assert_exit(1, node.ticketd("series", "list", "--request-timeout", 1000 * SLOWDOWN),
+                         "--cluster-key")
+        self.assert_exit(0, node.ticketd("series", "list", *options.split()))
+
+    def test_data_in_memory_is_refused_beyond_loopback_until_it_has_moved_to_a_disk(self):
+        memory = self.directory / "memory"
+        memory.mkdir()
+        self.assertIsNone(isolation.mount_tmpfs(memory, 512))
+        self.addCleanup(isolation.unmount, memory)
+        (self.directory / "link").symlink_to(memory)
+        node = self.cluster.add(1, "--open-access", directory=memory / "node")
+        self.assertEqual(1, ticket(node.start()))
+        self.assertEqual(0, node.stop())
+        node.host, node.advertise = "0.0.0.0", "127.0.0.1"
+        for node.directory in (memory / "new/node", self.directory / "link/node", memory / "node"):
+            for words in ([], ["start", "--id", 1, "--force"], ["--check-config"]):
+                self.assert_exit(2, ticketd(*node.command_line(*words)), "is in memory")
+        self.assertFalse((memory / "new").exists())
+        self.assert_exit(0, ticketd(*node.command_line("--check-config", "--durability", "low")))
+        node.directory = Path(shutil.move(node.directory, self.directory))
+        node.rejoin().wait_line(LEADING)
+        self.assertEqual(2, ticket(node))
 
 
 class GoNode(Node):
@@ -153,6 +194,15 @@ class SeveralMachines(ProcessTest):
             wait_until(is_settled, f"peer_tls = {mode}")
             load.wait_done(scaled(100))
 
+    def upgrade(self, load):
+        for node in self.cluster.running:
+            self.assertEqual(0, node.stop())
+            node.program = TICKETD
+            node.rejoin()
+            wait_until(lambda node=node: node.ticketd("status", "--check").code == 0,
+                       "a healthy cluster")
+            load.wait_done(scaled(100))
+
     def permissions(self):
         """Returns which requests a client without a token may send."""
         node = self.cluster.leader()
@@ -177,13 +227,7 @@ class SeveralMachines(ProcessTest):
             reload(self.access, *nodes)
             load.wait_done(scaled(100))
             self.assertEqual({}, load.reasons())
-            for node in nodes:
-                self.assertEqual(0, node.stop())
-                node.program = TICKETD
-                node.rejoin()
-                wait_until(lambda node=node: node.ticketd("status", "--check").code == 0,
-                           "a healthy cluster")
-                load.wait_done(scaled(100))
+            self.upgrade(load)
         self.assertEqual([], load.violations())
         self.assertNotRegex(str(load.reasons()), "40[13]")
         self.assertEqual(permissions, self.permissions())
@@ -196,6 +240,26 @@ class SeveralMachines(ProcessTest):
     @tier("gate")
     def test_a_cluster_without_a_list_is_closed_on_the_last_release_and_then_upgraded(self):
         self.assert_upgrades(self.start_and_join)
+
+    @tier("gate")
+    def test_a_cluster_on_loopback_with_an_access_file_gets_a_key_and_is_then_upgraded(self):
+        self.access.write_text("* - take read observe\n", "ascii")
+        self.configure(access=self.access)
+        nodes = [self.cluster.add(node_id) for node_id in (1, 2, 3)]
+        for node in nodes:
+            node.program, node.security = releases.last_program(), ["--config", self.file]
+        self.start_and_join()
+        self.assert_exit(2, ticketd(*nodes[0].command_line("--check-config")),
+                         f"(?s){NEEDS_KEY}.*upgrading.md#protect-the-peer-port")
+        with Load(nodes, clients=4) as load:
+            self.switch_to_tls(load)
+            self.assertEqual({}, load.reasons())
+            self.upgrade(load)
+        self.assertEqual([], load.violations())
+        self.configure(peer_tls="prefer")
+        for node in nodes:
+            node.wait_line("an access file needs `peer_tls = require`.*keeping the current options")
+        self.assert_exit(1, ticketd("next", "--peer", nodes[0].peer), "--cluster-key")
 
     def test_an_open_cluster_is_closed_while_it_runs_and_no_reload_opens_it_by_accident(self):
         self.configure(open_access="yes")

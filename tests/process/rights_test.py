@@ -112,7 +112,7 @@ class EveryRequest(ProcessTest):
                           **{name: name for name in PERMISSIONS},
                           **{f"no-{name}": " ".join(set(PERMISSIONS) - {name, "admin"})
                              for name in PERMISSIONS})
-        cls.node = cls.cluster.add(1, "--access", cls.users.file, "--allow-delete",
+        cls.node = cls.cluster.add(1, *cls.users.node_options(), "--allow-delete",
                                    "--redis-counters", "n", redis=True, zookeeper=True).start()
 
     def check(self, table, ask):
@@ -212,8 +212,8 @@ class EveryRequest(ProcessTest):
             before = curl(*admin, url).text
             words = [directory / word if word.endswith(".csv") else word
                      for word in action.replace("NAME", f"action-{number}").split()]
-            answer = self.node.ticketd("series", *words, "--yes", env={
-                "TICKETD_TOKEN": self.users.secrets[f"no-{lacking}" if lacking else "admin"]})
+            answer = self.users.ticketd(f"no-{lacking}" if lacking else "admin", self.node,
+                                        "series", *words, "--yes")
             with self.noting(f"{action} without {lacking}"):
                 if lacking and needed & {lacking, "admin"}:
                     self.assert_exit(1, answer, "may not|permission")

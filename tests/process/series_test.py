@@ -201,7 +201,7 @@ class OwnCluster(SeriesTest):
         cluster = self.new_cluster()
         users = Users(cluster.directory / "access", boss=f"advance:{self.name}",
                       web=f"take:{self.name} read:{self.name} observe", guest="observe read:other")
-        node = cluster.add(1, "--access", users.file, redis=True).start()
+        node = cluster.add(1, *users.node_options(), redis=True).start()
         web, boss, guest = (("-H", *users.bearer(name)) for name in ("web", "boss", "guest"))
         self.assert_answer(403, "permission take", self.ask("PUT", node, "", *boss, max=5))
         self.assert_answer(200, "max 5", self.ask("PUT", node, "", *web, max=5))
@@ -210,13 +210,10 @@ class OwnCluster(SeriesTest):
             redis.ask("AUTH", "web", users.secrets["web"])
             self.assertEqual(b"2", redis.ask("SERIES.TAKE", self.name, "b"))
             self.assertRegex(str(redis.ask("SERIES.CREATE", self.name, "MAX", 9)), "^NOPERM ")
-        token = cluster.directory / "token"
-        token.write_text(users.secrets["web"], "utf-8")
-        token.chmod(0o600)
-        self.assert_exit(0, self.series(node, "take", "c", "--token-file", token))
-        self.assert_exit(1, self.series(node, "create", "--max", 9, "--token-file", token),
+        self.assert_exit(0, users.ticketd("web", node, "series", "take", self.name, "c"))
+        self.assert_exit(1, users.ticketd("web", node, "series", "create", self.name, "--max", 9),
                          "advance")
-        self.assert_exit(1, node.ticketd("series", "take", "other", "c", "--token-file", token),
+        self.assert_exit(1, users.ticketd("web", node, "series", "take", "other", "c"),
                          "may not take")
         self.assert_answer(200, "max 9", self.ask("PUT", node, "", *boss, max=9))
         register = json.loads(self.ask("GET", node, "/numbers", *JSON, *web).text)["numbers"]

@@ -176,24 +176,25 @@ class Commands(ProcessTest):
 
 
 class PlainText(ProcessTest):
-    """A node without a cluster key and without certificates."""
+    """A node without a certificate for its clients."""
 
     ADDRESS = "192.0.2.1"
 
-    def node(self):
-        cluster = self.new_cluster()
-        users = Users(cluster.directory / "access", web="take:a")
-        return cluster.add(1, "--access", users.file, redis=True).start(), users
-
-    def test_a_local_client_can_use_a_token_without_tls(self):
-        node, users = self.node()
-        environment = {"TICKETD_TOKEN": users.secrets["web"]}
+    def test_a_local_command_with_a_token_uses_plain_text_unless_it_has_an_authority(self):
+        node = self.new_cluster(1)[1]
+        environment = {"TICKETD_TOKEN": ticketd("token", "web").out.splitlines()[0]}
         self.assertEqual("0\n", node.ticketd("next", "a", env=environment).out)
-        self.assert_exit(1, node.ticketd("next", "b", env=environment), "user web may not take b")
-        # With --tls-ca, the command insists on TLS.
         issuer = Certificate(node.directory.parent, "issuer").file
         answer = node.ticketd("next", "a", "--tls-ca", issuer, env=environment)
         self.assert_exit(1, answer, "no TLS")
+
+    def test_a_local_token_works_without_tls_only_on_the_client_ports(self):
+        cluster = self.new_cluster()
+        users = Users(cluster.directory / "access", web="take:a")
+        node = cluster.add(1, "--access", users.file, redis=True).start()
+        environment = {"TICKETD_TOKEN": users.secrets["web"]}
+        self.assert_exit(1, ticketd("next", "a", "--peer", node.peer, env=environment),
+                         "--cluster-key")
         for port in (("--http", node.http), ("--redis", node.redis_address)):
             common = ("bench", *port, "--sequence", "a", "--requests", 100, "--warmup", 0, "-o",
                       "json", "--request-timeout", 1000)

@@ -66,6 +66,13 @@ TEST_CASE("a write to a full disk waits for space until the node shuts down") {
   CHECK_FALSE(journal.is_full());
 }
 
+TEST_CASE("is_in_memory() also judges a directory that does not exist yet") {
+  for (const char* path : {"/dev/shm", "/dev/shm/", "/dev/shm/no/such/directory", "/dev/shm/no/.."})
+    CHECK_MESSAGE(is_in_memory(path), path);
+  for (const char* path : {"/proc", "/proc/no/such/directory", "/dev/shm/no/../../../proc"})
+    CHECK_FALSE_MESSAGE(is_in_memory(path), path);
+}
+
 TEST_CASE("file_system_warning() reports a directory that is in memory") {
   const auto warning = file_system_warning("/dev/shm");
   REQUIRE(warning);

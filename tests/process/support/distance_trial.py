@@ -14,6 +14,7 @@ from functools import partial
 
 from support.harness import CRASHES, Cluster
 from support.http_client import Connection, NoAnswer
+from support.isolation import is_in_memory
 from support.network import Network, isolate
 from support.sites import NEAR, EtcdSites, Sites, insist, outcome
 
@@ -163,7 +164,8 @@ def main():
     if reason := isolate():
         sys.exit(reason)
     with Network(3) as network:
-        cluster = Cluster(parent=directory)
+        options = ("--durability", "low") if is_in_memory(directory) else ()
+        cluster = Cluster(*options, parent=directory)
         try:
             sites = {"ticketd": Sites, "etcd": EtcdSites}[server](cluster, network)
             print(ROWS[row](sites, int(round_trip_ms), int(repetitions)))

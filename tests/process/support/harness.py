@@ -254,6 +254,9 @@ def main():
     # The developer's own settings must not reach the clients of a test.
     for name in ("NODES", "TICKETD_NODES", "TICKETD_RETRY_SECONDS"):
         os.environ.pop(name, None)
+    # Nodes beyond loopback refuse to keep their data in memory, where Debian 13 has /tmp.
+    if isolation.is_in_memory(tempfile.gettempdir()):
+        os.environ["TMPDIR"] = tempfile.tempdir = "/var/tmp"
     _end_at_the_limit()
     try:
         unittest.main(verbosity=2)

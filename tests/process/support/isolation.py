@@ -8,6 +8,7 @@ import itertools
 import os
 import signal
 import socket
+import subprocess
 import sys
 from pathlib import Path
 
@@ -174,6 +175,12 @@ def add_address(address):
     request = b"lo:1".ljust(16, b"\0") + family + bytes(2) + socket.inet_aton(address) + bytes(16)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
         fcntl.ioctl(any_socket, _SIOCSIFADDR, request)
+
+
+def is_in_memory(directory):
+    """Returns true if a node beyond loopback would refuse the directory's file system."""
+    kind = subprocess.check_output(["stat", "--file-system", "--format=%T", directory], text=True)
+    return kind.strip() in ("tmpfs", "ramfs")
 
 
 def mount_tmpfs(directory, megabytes):

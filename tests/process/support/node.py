@@ -79,6 +79,17 @@ def _for_other_users(program):
     return shutil.copy(program, directory)
 
 
+@functools.cache
+def shared_key():
+    """Returns the options for a cluster key that all clusters of this process may use."""
+    directory = Path(tempfile.mkdtemp(prefix="ticketd-test-"))
+    atexit.register(shutil.rmtree, directory)
+    file = directory / "cluster.key"
+    file.touch(0o600)
+    file.write_text(ticketd("key").out, "ascii")
+    return ("--cluster-key", file)
+
+
 def spawn(arguments, under=(), env=None, program=TICKETD, **options):
     """Starts ticketd in its own process group, through the command `under` if given. The kernel
     kills it when this process dies."""
@@ -137,7 +148,8 @@ class Node:
         # The host that the node advertises, if it differs from the host that it listens on.
         self.advertise = advertise
         self.options = list(options)
-        # TLS options for the peer port. Client commands for this node also need them.
+        # TLS options for the peer port. Client commands for this node also need them. A node that
+        # is started with --access and without such options gets shared_key().
         self.security = []
         # Whether the node serves the Redis protocol.
         self.redis = redis
@@ -204,6 +216,10 @@ class Node:
     def _run(self, command, line):
         """Starts the process, and waits for a log line if one is given."""
         assert not self.running, f"node {self.id} is already running"
+        words = {str(word).partition("=")[0].replace("_", "-")
+                 for word in self.command_line(*command)}
+        if "--access" in words and words.isdisjoint(("--cluster-key", "--peer-cert", "--config")):
+            self.security = [*self.security, *shared_key()]
         arguments = self.command_line(*command)
         self.first_line = len(self.log.lines)
         self.process = spawn(arguments, under=self.under, program=self.program,

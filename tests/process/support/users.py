@@ -1,8 +1,10 @@
 """Users of an access file, with their secrets."""
 
+import functools
 import hashlib
 import signal
 
+from support.certificates import Certificate
 from support.node import ticketd
 from support.pace import wait_until
 
@@ -54,3 +56,22 @@ class Users:
 
     def bearer(self, name):
         return [f"Authorization: Bearer {self.secrets[name]}"] if name else []
+
+    @functools.cached_property
+    def _certificate(self):
+        return Certificate(self.file.parent, "for-commands")
+
+    def node_options(self):
+        """Returns the options of a node at which commands can use tokens. That needs TLS, but
+        other clients may go on without it."""
+        return ["--access", self.file, "--tls-cert", self._certificate.file,
+                "--tls-key", self._certificate.key, "--client-tls", "accept"]
+
+    def environment(self, name):
+        """Returns the variables with which a command acts as this user."""
+        return {"TICKETD_TOKEN": self.secrets[name], "TICKETD_TLS_CA": str(self._certificate.file)}
+
+    def ticketd(self, name, node, *words):
+        """Runs a command as this user, without the cluster key. The node needs node_options()."""
+        return ticketd(*words, "--peer", node.listens_at, cwd=node.directory.parent,
+                       env=self.environment(name))
