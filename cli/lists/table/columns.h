@@ -33,7 +33,7 @@ inline std::string name_of(ColumnRole role) {
 bool is_among(std::string_view word, const std::vector<std::string>& words);
 
 /// Like ListColumns::take_record(), while the separator is unknown. Joins lines only if the result
-/// is a valid record, so a stray quote in a title does not swallow the header.
+/// is a valid record, so an unclosed quote in a title does not hide the header.
 std::string_view take_any_record(std::string_view& text);
 
 /// The cells of a line that matter. A column that the list lacks is empty.

@@ -46,10 +46,12 @@ Result<std::string> ListDecoder::keep_bytes(std::string_view saved, bool is_last
   }
   // In UTF-16, not even the separators are ASCII.
   if (saved.contains('\0')) return Error{std::exchange(doubt_, std::nullopt).value().cause};
+  if (!follows_carriage_return_ && !saved.contains('\r')) return std::string(saved);
   std::string text;
   text.reserve(saved.size());
   for (const char byte : saved) {
-    if (std::exchange(last_byte_, byte) != '\r' || byte != '\n') text += byte == '\r' ? '\n' : byte;
+    if (!follows_carriage_return_ || byte != '\n') text += byte == '\r' ? '\n' : byte;
+    follows_carriage_return_ = byte == '\r';
   }
   return text;
 }

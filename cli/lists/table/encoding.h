@@ -47,6 +47,7 @@ class ListDecoder {
   };
 
   Status open(std::string_view beginning);
+  /// Changes only the line endings.
   Result<std::string> keep_bytes(std::string_view saved, bool is_last);
   /// Doubts --encoding after the last part if it has changed the letters of a file in UTF-8.
   /// Nearly all bytes fit a code page, so only this keeps a stale option from garbling a register.
@@ -59,8 +60,7 @@ class ListDecoder {
   /// Set while --encoding is in effect, and the file so far fits UTF-8 too.
   std::optional<TextDecoder> utf8_;
   bool differs_from_utf8_ = false;
-  /// The last byte that keep_bytes() has read.
-  char last_byte_ = 0;
+  bool follows_carriage_return_ = false;
   std::optional<Doubt> doubt_;
   /// Names the first used cell that is not ASCII. Empty if there is none.
   std::string used_;
