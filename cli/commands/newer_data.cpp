@@ -34,6 +34,7 @@ namespace fs = std::filesystem;
 constexpr std::chrono::seconds kOldMemberTime{2};
 /// How long a member may be silent while it sends its snapshot.
 constexpr std::chrono::seconds kSnapshotTime{10};
+constexpr const char* kUnusableBackup = "it is damaged, or needs a newer ticketd";
 
 net::Outcome ask_old_member(net::KeptConnection& connection, const std::string& address,
                             const net::Call& call, const net::Security& security) {
@@ -64,11 +65,23 @@ std::set<fs::path> entries_in(const std::vector<fs::path>& folders) {
   return entries;
 }
 
+/// A backup, and its position in the log of its cluster.
+struct NearbyBackup {
+  std::string path;
+  std::uint64_t cluster_id = 0;
+  raft::Term term;
+  raft::Index index;
+
+  bool covers(const NearbyBackup& other) const {
+    return cluster_id == other.cluster_id && term >= other.term && index >= other.index;
+  }
+};
+
 Result<replica::RecoveryPlan> numbers_in_backup(const std::string& path) {
   const auto backup = BackupReader::open(path);
   if (!backup) return backup.error();
   Result<store::SnapshotReader> snapshot = (*backup)->snapshot();
-  if (!snapshot) return Error{"it is damaged, or needs a newer ticketd"};
+  if (!snapshot) return Error{kUnusableBackup};
   return replica::plan_restoration((*backup)->preface(), *snapshot);
 }
 
@@ -126,7 +139,11 @@ NewerData::NewerData(std::uint64_t cluster_id, const std::string& path, const st
   std::error_code ignored;
   const fs::path own = absolute_path(path);
   std::vector folders{own, own.parent_path(), fs::weakly_canonical(own, ignored).parent_path()};
-  if (!backup.empty()) folders.push_back(absolute_path(backup).parent_path());
+  if (!backup.empty()) {
+    folders.push_back(absolute_path(backup).parent_path());
+    // The name may be a symbolic link, such as /dev/stdin.
+    folders.push_back(fs::canonical(backup, ignored).parent_path());
+  }
   // Look into ticketd.old, which may have received another directory from `mv`, and ticketd-backup.
   const auto is_namesake = [&own](const fs::path& entry) {
     return entry.filename().native().starts_with(own.filename().native());
@@ -177,24 +194,36 @@ void NewerData::read_directory(const std::string& path) {
   if (!read) note(source, read.error());
 }
 
-/// Reads only the newest intact backup of each cluster, which knows the numbers of the others.
+/// Skips a backup if an intact one of the same cluster is further in the log, and so knows its
+/// numbers. The times of backups do not give their order, because a clock may have been wrong.
 void NewerData::read_backups(const std::vector<std::string>& paths) {
-  std::vector<std::pair<store::BackupPreface, std::string>> backups;
+  std::vector<NearbyBackup> backups;
+  std::uint64_t last_write_s = 0;
   for (const std::string& path : paths) {
     const auto backup = BackupReader::open(path);
     if (!backup) continue;
     const store::BackupPreface& preface = (*backup)->preface();
-    if (is_related(preface.cluster_id, "the backup " + escaped(path))) {
-      backups.emplace_back(preface, path);
+    if (!is_related(preface.cluster_id, "the backup " + escaped(path))) continue;
+    last_write_s = std::max(last_write_s, preface.time_s);
+    if (const Result<store::SnapshotReader> snapshot = (*backup)->snapshot()) {
+      const services::Position& position = snapshot->header().state.position;
+      backups.push_back({path, preface.cluster_id, position.term, position.index});
+    } else {
+      note("the backup " + escaped(path), Error{kUnusableBackup});
     }
   }
-  std::ranges::sort(backups, std::greater(), [](const auto& each) { return each.first.time_s; });
-  std::map<std::uint64_t, std::uint64_t> newest_s;
-  for (const auto& [preface, path] : backups) {
-    if (preface.time_s < newest_s[preface.cluster_id]) continue;
-    Result<replica::RecoveryPlan> other = numbers_in_backup(path);
-    if (other) newest_s[preface.cluster_id] = preface.time_s;
-    note("the backup " + escaped(path), std::move(other));
+  std::ranges::stable_sort(backups, std::greater(),
+                           [](const auto& each) { return std::pair(each.term, each.index); });
+  std::vector<NearbyBackup> intact;
+  for (const NearbyBackup& backup : backups) {
+    const auto covers_it = [&backup](const NearbyBackup& each) { return each.covers(backup); };
+    if (std::ranges::any_of(intact, covers_it)) continue;
+    Result<replica::RecoveryPlan> other = numbers_in_backup(backup.path);
+    if (other) {
+      intact.push_back(backup);
+      other->add_write(last_write_s);  // even a skipped backup may show that the clock is behind
+    }
+    note("the backup " + escaped(backup.path), std::move(other));
   }
 }
 

@@ -145,6 +145,21 @@ class Chains(ClockTest):
             raised_to = continue_from(order[turn])
         use("last", raised_to)
 
+    def test_the_newest_backup_is_the_furthest_in_the_log_whatever_its_time(self):
+        self.node.start()
+        clock = Shim(self.cluster.add(2))
+        for name, hours in (("backup", 0), ("ahead", 2), ("right", 0), ("behind", -2)):
+            last = self.take("orders")
+            clock.shift_wall_clock(hours * HOUR_S)
+            self.assert_exit(0, self.node.ticketd("backup", self.backup.with_name(name),
+                                                  under=clock.node.under))
+        self.node.stop()
+        self.assert_refused(1, [*self.restore_line(), *CLOCK, "--yes"], "Correct the clock")
+        self.assert_exit(0, ticketd(*self.restore_line(), "--forward", 5, "--yes"),
+                         "found in:\n.*/behind\n")
+        self.node.rejoin()
+        self.assertEqual(last + 6, self.take("orders"))
+
     def test_the_clock_is_read_after_the_answer(self):
         self.node.start()
         self.back_up_and_stop()
