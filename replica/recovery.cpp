@@ -285,8 +285,8 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
   founding.identity.node = self.id.node;
   founding.identity.incarnation = self.id.incarnation;
   founding.identity.cluster_id = successor_of(plan.predecessor());
+  // Includes the node's own address, because this may be a copy that starts at another one.
   founding.identity.contacts = plan.addresses();
-  std::erase(founding.identity.contacts, self.addresses.peer);
   const auto append = [&](raft::EntryType type, std::string payload) {
     const raft::Index index = plan.last_index + 1 + founding.entries.size();
     founding.entries.push_back({index, term, type, raft::Payload(std::move(payload))});

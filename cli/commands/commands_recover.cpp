@@ -33,7 +33,7 @@ namespace {
 
 /// Time limit for checking whether the other members are still running as a cluster.
 constexpr std::chrono::seconds kSearchTime{2};
-/// Time limit for a second check, if a member claims to lead. It may be behind a slow link.
+/// Time limit for a second check, if a member knows a leader. That may be behind a slow link.
 constexpr std::chrono::seconds kLongSearchTime{10};
 constexpr const char* kBackUpTheJump =
     "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
@@ -49,22 +49,27 @@ std::string others(const replica::RecoveryPlan& plan) {
   return text.empty() ? "none" : text;
 }
 
-/// Fails if the other members may still have a majority, because then the old and the new cluster
-/// would issue the same numbers.
-Status check_others(const replica::RecoveryPlan& plan, const net::Security& security,
-                    std::chrono::seconds time) {
-  std::vector<std::string> addresses;
+Addresses other_members(const replica::RecoveryPlan& plan) {
+  Addresses addresses;
   for (const raft::Member& member : plan.members.members()) {
     if (member.id.node != plan.before.node) addresses.push_back(member.addresses.peer);
   }
+  return addresses;
+}
+
+/// Fails if the members at these addresses may still have a majority, because then the old and the
+/// new cluster would issue the same numbers.
+Status check_no_leader(const replica::RecoveryPlan& plan, const Addresses& addresses,
+                       const net::Security& security, std::chrono::seconds time) {
   if (addresses.empty()) return {};
   net::Client client(time, security);
   client.expect_cluster(plan.before.cluster_id);
   const Result<net::Reply> reply = client.call_leader(addresses, net::MembersCall{});
   if (reply && std::holds_alternative<net::MembersReply>(*reply)) {
     return Error{
-        "the other members still have a leader, so recovering would create a second cluster that "
-        "issues the same numbers. Start this node normally instead, and it will rejoin"};
+        "the running members still have a leader, so recovering would create a second cluster that "
+        "issues the same numbers. Start this node normally instead, and it will rejoin. But never "
+        "start a copy of a node that is running"};
   }
   const bool is_refused = reply ? is_forbidden(reply) : client.was_barred();
   if (is_refused) {
@@ -89,9 +94,10 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Sec
                    "have moved to that cluster, run `ticketd drop` on this directory, and let this "
                    "node join it. If it is an older cluster or a rehearsal, stop it first"};
     }
-    if (status != nullptr && status->role == raft::Role::kLeader &&
-        status->cluster_id == plan.before.cluster_id) {
-      if (Status alone = check_others(plan, security, kLongSearchTime); !alone) return alone;
+    // The node's own address counts too, because this directory may be a copy.
+    if (status != nullptr && status->leader && status->cluster_id == plan.before.cluster_id) {
+      const Status alone = check_no_leader(plan, {place.address}, security, kLongSearchTime);
+      if (!alone) return alone;
     }
     newer.read_member(place, security);
   }
@@ -165,7 +171,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, std::uint
       node_summary(*plan, command.directory) + include_fence(*plan, command.directory.path);
   Status possible = set_floors(*plan, floors);
   if (possible) possible = newer.add_to(*plan);
-  if (possible) possible = check_others(*plan, security, kSearchTime);
+  if (possible) possible = check_no_leader(*plan, other_members(*plan), security, kSearchTime);
   if (possible) possible = ask_members(*plan, newer, security);
   if (!possible) return fail_unchanged(possible.error());
   const auto describe = [&] { return data + described(*plan, newer); };

@@ -5,7 +5,7 @@
 from the newest data that they can find: in directories, in backups and at running members. If a
 member of the old cluster comes back, it must be fenced. See docs/operating/recovery.md.
 
-The first three classes have fixed scenarios. RandomHistory runs disasters in random order: extend
+The first four classes have fixed scenarios. RandomHistory runs disasters in random order: extend
 it with a `step_` method, or with a `resume_` method in support/series_application.py."""
 
 import itertools
@@ -99,13 +99,23 @@ class NewerDataThanTheBackup(DisasterTest):
 
     def test_a_restore_continues_after_a_newer_backup(self):
         newer = self.backup(self.first)
-        (self.backups / "cut").write_bytes(newer.read_bytes()[:-9])
+        self.take(self.first)
+        cut = self.backup(self.first).rename(self.backups / "cut")
+        cut.write_bytes(cut.read_bytes()[:-9])
         self.first.stop()
         shutil.rmtree(self.first.directory)
         node = self.new_node(in_place_of=self.first)
         self.assert_exit(0, self.restore(node, self.old_backup),
                          f"found in:\n +the backup .*/{newer.name}\n.*cannot be read:\n.*/cut: ")
         self.assert_continues(node)
+
+    def test_newer_backups_are_found_next_to_the_target_of_a_link(self):
+        newer = self.backup(self.first)
+        self.first.stop()
+        shutil.rmtree(self.first.directory)
+        link = self.cluster.directory / "link"
+        link.symlink_to(self.old_backup)
+        self.assert_exit(0, self.restore(self.new_node(), link), f"found in:\n.*/{newer.name}\n")
 
     def test_a_restore_warns_if_the_old_directory_is_damaged_and_ignores_other_clusters(self):
         self.first.stop()
@@ -174,6 +184,39 @@ class NewerDataThanTheBackup(DisasterTest):
             one.wait_line(f"fenced: no numbers are issued.* at {other.peer}")
             for path in ("seq/invoices", "lock/job?owner=ann"):
                 self.assertEqual(503, curl("-X", "POST", one.url + path).status)
+
+
+class AddressOfTheOriginal(DisasterTest):
+    """The new cluster is made from a copy of the first node's data, and runs at another address."""
+
+    def setUp(self):
+        super().setUp()
+        self.take(self.first)
+        self.saved = self.backup(self.first)
+        self.first.stop()
+        self.copy = self.new_node()
+
+    def assert_fences_the_original(self):
+        self.assertEqual(FORWARD + 1, self.take(self.copy.rejoin()))
+        self.first.rejoin().wait_line(f"fenced: no numbers are issued.* at {self.copy.peer}")
+        self.assertEqual(503, curl("-X", "POST", self.first.url).status)
+        self.assertEqual(FORWARD + 2, self.take(self.copy))
+
+    def test_a_copy_is_recovered_only_once_the_original_has_stopped_and_then_fences_it(self):
+        shutil.copytree(self.first.directory, self.copy.directory)
+        self.first.rejoin()
+        wait_until(lambda: self.first.ticketd("get").code == 0, "a leader")
+        self.assert_exit(1, self.recover(self.copy), "still have a leader.*never start a copy")
+        self.first.stop()
+        self.assert_exit(0, self.recover(self.copy))
+        self.assert_fences_the_original()
+
+    def test_a_node_that_was_restored_for_that_address_fences_the_original(self):
+        planned = self.new_node(in_place_of=self.first)
+        self.assert_exit(0, self.restore(planned, self.saved))
+        planned.directory.rename(self.copy.directory)
+        self.copy.id = planned.id
+        self.assert_fences_the_original()
 
 
 class SurvivingMembers(DisasterTest):
@@ -245,12 +288,11 @@ class Floors(DisasterTest):
         grants = {"boss": "admin", "clerk": "advance"}
         users = Users(self.cluster.directory / "access", **grants)
         users.write(everybody="take read advance", **grants)
-        self.first.rejoin("--access", users.file)
+        self.first.rejoin(*users.node_options())
         path = self.write_list("INV-2031\t0\ninvoices\t0\n")
 
         def run(user, *options):
-            return self.first.ticketd("import", path, *options,
-                                      env={"TICKETD_TOKEN": users.secrets[user]})
+            return users.ticketd(user, self.first, "import", path, *options)
         self.assert_exit(0, run("boss"), "INV-2031.* recovery or a restore.*--never-used")
         refused = curl("-X", "PUT", "-d", "0", f"{self.first.url}seq/INV-2031")
         self.assertRegex(refused.text, f"start at {FORWARD}.*--never-used")

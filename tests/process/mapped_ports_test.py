@@ -144,7 +144,7 @@ class LongRoundTrips(ProcessTest):
         link.round_trip_s = 0.6
         self.assert_exit(1, ticketd("recover", "--forward", "clock", "--yes", "--path",
                                     near.directory),
-                         "the other members still have a leader")
+                         "the running members still have a leader")
 
 
 if __name__ == "__main__":
