@@ -71,6 +71,16 @@ Status BackupOutput::finish() {
 }
 
 Result<std::unique_ptr<BackupReader>> BackupReader::open(const std::string& path) {
+  // Check before the file is opened, because opening a named pipe waits for a writer.
+  std::error_code ignored;
+  if (path == "-" || std::filesystem::is_other(path, ignored)) {
+    return Error{"cannot read a backup from '" + path +
+                 "': this command needs a file, not a pipe or a device. Save the backup "
+                 "to a file, and give its name"};
+  }
+  if (std::filesystem::is_directory(path, ignored)) {
+    return Error{"'" + path + "' is a directory: give the name of a backup file"};
+  }
   Result<store::File> file = store::File::open(path, store::File::Mode::kRead);
   if (!file) return file.error();
   std::unique_ptr<BackupReader> reader(new BackupReader(*std::move(file)));

@@ -49,6 +49,7 @@ class BackupOutput {
 /// Reads a backup file. Errors describe the problem and what to do.
 class BackupReader {
  public:
+  /// Requires a regular file: `restore` reads it twice, and looks for newer backups next to it.
   static Result<std::unique_ptr<BackupReader>> open(const std::string& path);
 
   const store::BackupPreface& preface() const { return backup_->preface(); }

@@ -1,4 +1,5 @@
 // backup: saves the state of a running cluster to a file, and verifies such files.
+#include <algorithm>
 #include <string>
 
 #include "base/text/hex.h"
@@ -11,6 +12,7 @@
 #include "cli/rpc/local_node.h"
 #include "cli/rpc/member_snapshot.h"
 #include "replica/contents.h"
+#include "replica/keep.h"
 #include "replica/members/lineage.h"
 #include "replica/services.h"
 #include "server/run.h"
@@ -40,20 +42,37 @@ Result<std::string> verified_contents(const BackupReader& backup) {
   return contents ? contents : backup.unusable(contents.error());
 }
 
-/// Fails if the file is an intact backup of an unrelated cluster. Otherwise a cluster that has
-/// started over by mistake would replace the backups that can mend this.
-Status check_replaceable(const std::string& file, std::uint64_t cluster_id) {
-  if (file == "-") return {};
-  const auto old = BackupReader::open(file);
-  if (!old || replica::have_same_origin((*old)->preface().cluster_id, cluster_id) ||
-      !verified_contents(**old)) {
-    return {};
+/// Returns why the member's cluster has not taken the place of cluster `other`, and what to do. The
+/// text completes a sentence about the running cluster. Returns an empty string if it has.
+std::string why_not_successor(const MemberSnapshot& member, std::uint64_t other) {
+  if (!replica::have_same_origin(member.cluster_id(), other)) {
+    return "has another origin. If it has started over by mistake, it repeats numbers: stop it, "
+           "and restore that backup. Otherwise move the old backups to another directory, or "
+           "choose another file name";
   }
+  const net::FenceReport report = replica::own_fence(member.status());
+  if (report.stop() != fence::Stop::kNothing) {
+    return "is fenced, so it replaces only its own backups. Choose another file name. If you "
+           "upgrade from 2.0.0, see \"Back up a fenced cluster to a new file\" in CHANGELOG.md";
+  }
+  const bool was_kept = std::ranges::any_of(report.others, [other](const auto& each) {
+    return each.id == other && each.accepted.has_value();
+  });
+  if (was_kept || replica::may_be_later(member.cluster_id(), other)) return "";
+  return "lacks a recovery or restore of that cluster, so it may repeat numbers. Stop it, unless "
+         "your applications use it. If they do, move that cluster's backups to another directory, "
+         "or choose another file name";
+}
+
+/// Fails if the file is an intact backup of another cluster, unless the running one has taken that
+/// cluster's place. Otherwise the wrong cluster would replace the backups of the right one.
+Status check_replaceable(const std::string& file, const MemberSnapshot& member) {
+  const auto old = BackupReader::open(file);
+  if (!old || (*old)->preface().cluster_id == member.cluster_id()) return {};
+  const std::string why = why_not_successor(member, (*old)->preface().cluster_id);
+  if (why.empty() || !verified_contents(**old)) return {};
   return Error{"no backup was made: '" + file + "' is from " + origin((*old)->preface()) +
-               ". The running cluster " + hex(cluster_id) +
-               " has another origin. If it has started over by mistake, it repeats numbers: stop "
-               "it, and restore that backup. Otherwise move the old backups to another directory, "
-               "or choose another file name"};
+               ". The running cluster " + hex(member.cluster_id()) + " " + why};
 }
 
 /// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.
@@ -85,9 +104,7 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
   const auto member = MemberSnapshot::take(rpc, *contacts);
   if (!member) return fail(member.error());
   preface.cluster_id = (*member)->cluster_id();
-  if (Status free = check_replaceable(command.file, preface.cluster_id); !free) {
-    return fail(free.error());
-  }
+  if (Status free = check_replaceable(command.file, **member); !free) return fail(free.error());
   preface.program = version();
   const Result<std::string> written = write_backup(**member, preface, *output);
   if (!written) return fail(Error{"no backup was made: " + written.error().message});

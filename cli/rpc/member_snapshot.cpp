@@ -60,6 +60,7 @@ Status MemberSnapshot::begin(raft::Index at_least) {
   // Try this call only once, so that a member that is down does not use up the timeout.
   const auto status = expect<net::StatusReply>(rpc_.call(address_, net::StatusCall{}, 1));
   if (!status) return status.error();
+  status_ = *status;
   next_.at_least = at_least;
   while (true) {
     const auto reply = expect<net::BackupReply>(ask(next_));

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "cli/rpc/membership.h"
 #include "cli/rpc/rpc_client.h"
+#include "net/wire/status.h"
 #include "store/files/file.h"
 
 namespace ticketd::cli {
@@ -36,6 +37,8 @@ class MemberSnapshot final : public store::ReadableFile {
   void on_piece(OnPiece callback) { on_piece_ = std::move(callback); }
 
   std::uint64_t cluster_id() const { return cluster_id_; }
+  /// Returns the member's status from just before the snapshot was requested.
+  const net::StatusReply& status() const { return status_; }
   /// Notifies the member that a backup was made.
   Status report_backup();
 
@@ -55,6 +58,7 @@ class MemberSnapshot final : public store::ReadableFile {
   const std::string address_;
   const std::string name_;
   std::uint64_t cluster_id_ = 0;
+  net::StatusReply status_;
   std::uint64_t total_bytes_ = 0;
   /// The size of every piece but the last.
   std::uint64_t piece_bytes_ = 0;

@@ -1,11 +1,13 @@
 // The commands `backup`, `backup --verify` and `export`, run against a scripted member.
 #include <doctest/doctest.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 
 #include "cli/commands/commands.h"
+#include "replica/members/lineage.h"
 #include "replica/services.h"
 #include "services/ticket/records.h"
 #include "store/snapshot/snapshot_format.h"
@@ -45,12 +47,15 @@ class Member : public RpcClient {
   std::size_t piece_bytes = 1'000;
   bool kept = false;
   int pauses = 0;
+  std::uint64_t cluster_id = 0xabc;
+  net::FenceReport fence;
 
   void expect_cluster(std::uint64_t) override {}
   Result<net::Reply> call(const std::string&, const net::Call& call, std::size_t) override {
     if (std::holds_alternative<net::StatusCall>(call)) {
       net::StatusReply status;
-      status.cluster_id = 0xabc;
+      status.cluster_id = cluster_id;
+      status.members.emplace_back().status.emplace().fence = fence;
       return net::Reply(status);
     }
     const auto& asked = std::get<net::BackupCall>(call);
@@ -147,6 +152,71 @@ TEST_CASE("a failed backup keeps the previous backup file and leaves no partial 
   REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
   CHECK(contains(run_backup(refusing, pipe).err, "is a device or a pipe"));
   CHECK(std::filesystem::is_fifo(pipe));
+}
+
+TEST_CASE("a cluster replaces only backups of itself or of a cluster that it succeeds") {
+  constexpr std::uint64_t kOld = 0xabc;
+  const std::uint64_t recovered = replica::successor_of(kOld);
+  const fence::Mark early{raft::Term(1), raft::Index(5)}, late{raft::Term(1), raft::Index(9)};
+  const auto met = [&](std::uint64_t id, std::optional<fence::Mark> accepted, bool has_jumped) {
+    fence::OtherCluster other{.id = id, .address = "a:1", .seen = late};
+    if (accepted) other.accepted = fence::Acceptance{id, *accepted, has_jumped};
+    return std::vector{other};
+  };
+  struct Row {
+    std::uint64_t running;
+    std::vector<fence::OtherCluster> others;
+    std::uint64_t saved;
+    std::string refusal;
+  };
+  const Row rows[] = {
+      {kOld, {}, kOld, ""},
+      {kOld, {}, 0xdef, "has another origin"},
+      {kOld, {}, recovered, "lacks a recovery or restore"},
+      {kOld, met(recovered, {}, false), recovered, "is fenced"},
+      {kOld, met(recovered, {}, false), kOld, ""},
+      {kOld, met(recovered, late, false), recovered, ""},  // after keep
+      {recovered, {}, kOld, ""},
+      {recovered, met(kOld, late, false), kOld, ""},
+      {recovered, met(kOld, early, false), kOld, "is fenced"},
+      {recovered, met(kOld, early, true), kOld, "is fenced"},  // only its series
+      {recovered, met(kOld, early, false), recovered, ""},
+  };
+  for (const Row& row : rows) {
+    CAPTURE(&row - rows);
+    const TemporaryDirectory directory;
+    const std::string file = directory / "b";
+    Member earlier({"a"});
+    earlier.cluster_id = row.saved;
+    REQUIRE(run_backup(earlier, file).code == 0);
+    const std::string before = read_file(file);
+    Member member({"b"});
+    member.cluster_id = row.running;
+    member.fence.others = row.others;
+    const Answer answer = run_backup(member, file);
+    CHECK(answer.code == (row.refusal.empty() ? 0 : 1));
+    CHECK(contains(answer.err, row.refusal));
+    CHECK((read_file(file) != before) == row.refusal.empty());
+    CHECK(run_backup(member, directory / "new").code == 0);
+  }
+}
+
+TEST_CASE("a backup is read only from a file, and anything else is not called damaged") {
+  const TemporaryDirectory directory;
+  const std::string named_pipe = directory / "pipe";
+  REQUIRE(::mkfifo(named_pipe.c_str(), 0600) == 0);
+  int ends[2];
+  REQUIRE(::pipe(ends) == 0);
+  const store::Descriptor reading(ends[0]), writing(ends[1]);
+  for (const std::string& path : std::vector<std::string>{
+           "-", "/dev/stdin", named_pipe, "/dev/fd/" + std::to_string(reading.number())}) {
+    CAPTURE(path);
+    const Answer answer = verified(path);
+    CHECK(answer.code == 1);
+    CHECK(contains(answer.err, "needs a file"));
+  }
+  CHECK(contains(verified(directory / "").err, "is a directory"));
+  CHECK(contains(verified(directory / "missing").err, "No such file"));
 }
 
 TEST_CASE("the export command prints every sequence, and always starts with the unnamed sequence") {

@@ -117,6 +117,20 @@ class Backups(ProcessTest):
         self.assertEqual(1003, ticket(node))
         self.assertIn(f"copy of this cluster runs at {old.peer}", node.ticketd("status").out)
 
+        self.assert_exit(0, old.ticketd("backup", backup))
+        self.assert_exit(0, node.ticketd("backup", backup))
+        saved = backup.read_bytes()
+        self.assert_exit(1, old.ticketd("backup", backup), "is fenced, .* another file name")
+        self.assertEqual(saved, backup.read_bytes())
+
+    def test_a_restore_from_a_pipe_asks_for_a_file(self):
+        cluster = self.new_cluster()
+        for name in ("-", "/dev/stdin"):
+            node, refused = self.restore(cluster, name, "--forward", "clock")
+            self.assert_exit(1, refused, "needs a file")
+            self.assertFalse(node.directory.exists())
+            self.assert_exit(1, ticketd("backup", "--verify", name), "needs a file")
+
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
     def test_an_interrupted_restore_must_be_repeated_before_the_node_starts(self):
         cluster = self.new_cluster()
