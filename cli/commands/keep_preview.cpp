@@ -115,6 +115,28 @@ std::string sequence_moves(const KeepPlan& plan, const KeepCommand& command) {
   return text;
 }
 
+bool is_fenced(const OtherSide& other) {
+  return other.status && replica::own_fence(*other.status).stop() == Stop::kEverything;
+}
+
+bool may_have_holders(const OtherSide& other) {
+  return !is_fenced(other) || !other.numbers || other.numbers->uses_locks ||
+         other.numbers->uses_tree;
+}
+
+/// This cluster grants locks as soon as the fence ends, so the operator must act before answering.
+/// Waiting helps only if no other cluster still renews locks.
+std::string other_holders(const KeepPlan& plan) {
+  if (std::ranges::none_of(plan.others, may_have_holders)) return "";
+  const std::string text =
+      "Lock holders of the other cluster may still be working. Unless your resources check "
+      "fencing\nnumbers, stop those programs before you continue.";
+  if (!std::ranges::all_of(plan.others, is_fenced)) return text + "\n";
+  return text +
+         " Or wait until that cluster has been fenced\n"
+         "for the longest time to live or session timeout.\n";
+}
+
 std::string format_note(const net::StatusReply& status) {
   if (status.log_format >= fence::kDecisionsSince) return "";
   std::string text = fmt::format("Log format {} becomes active, which ticketd 1.3.0 cannot read.\n",
@@ -135,6 +157,7 @@ std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
   if (plan.report.stop() == Stop::kEverything) {
     if (plan.own.uses_locks) text += "Holders lose their locks. Fencing numbers move forward.\n";
     if (plan.own.uses_tree) text += "ZooKeeper sessions end.\n";
+    text += other_holders(plan);
   }
   return text +
          "Series are paused until you resume them, with lists that include the other cluster's "

@@ -20,6 +20,11 @@ constexpr const char* kFloorAdvice =
     "add --floor LIST. Each line of that file has a name, a tab, and\n"
     "a number that the sequence has not passed. Count the ranges that clients have cached.";
 
+constexpr const char* kOldHoldersAdvice =
+    "Lock holders of the old cluster may still be working. Unless your resources check fencing\n"
+    "numbers, stop those programs before you start this node. Or stop all old nodes, and wait for\n"
+    "the longest time to live or session timeout.\n";
+
 /// Applications store ids in types that hold only the numbers below 2^bits.
 struct NarrowType {
   unsigned bits = 0;
@@ -118,11 +123,12 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
     text +=
         "Locks, even those first used after this data, continue with higher fencing numbers if "
         "this\n"
-        "machine's clock is right. A holder that this data does not know may still be running.\n";
+        "machine's clock is right.\n";
   }
   if (plan.uses_tree) {
     text += "ZooKeeper sessions end. Sequential names continue from this data, and may repeat.\n";
   }
+  if (plan.uses_locks || plan.uses_tree) text += kOldHoldersAdvice;
   if (!concerns_sequences(plan)) {
     text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +
             std::to_string(plan.beginning()) +

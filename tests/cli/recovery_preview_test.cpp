@@ -1,4 +1,5 @@
-// The limits that `recover` and `restore` cross, and the plans that they refuse.
+// The limits that `recover` and `restore` cross, the plans that they refuse, and what they and
+// `keep` advise about lock holders.
 #include "cli/commands/recovery_preview.h"
 
 #include <doctest/doctest.h>
@@ -6,6 +7,9 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
+
+#include "cli/commands/keep_preview.h"
 
 namespace ticketd::cli {
 namespace {
@@ -73,6 +77,43 @@ TEST_CASE("a clock behind the last write is refused, and gets a warning with a n
   plan.forward = 5;
   CHECK(obstacle_of(plan) == "");
   CHECK(mentions(services_preview(plan), "fencing numbers of locks may repeat"));
+}
+
+TEST_CASE("a recovery says to stop or outwait the holders of locks and of ZooKeeper sessions") {
+  using Plan = replica::RecoveryPlan;
+  CHECK_FALSE(mentions(services_preview(plan_to_clock(5)), "holders"));
+  for (bool Plan::* const uses : {&Plan::uses_locks, &Plan::uses_tree}) {
+    Plan plan = plan_to_clock(5);
+    plan.*uses = true;
+    CHECK(mentions(services_preview(plan), "stop those programs before you start this node"));
+    CHECK(mentions(services_preview(plan), "time to live or session timeout"));
+  }
+}
+
+TEST_CASE("keep offers to outwait lock holders only if their cluster renews no locks") {
+  const fence::OtherCluster ahead{
+      .id = 7, .address = "a:1", .seen = fence::Mark{raft::Term(1), raft::Index(9)}};
+  replica::KeepPlan plan;
+  plan.report.others = {ahead};
+  replica::OtherSide& other = plan.others.emplace_back(ahead);
+  const auto advice = [&plan] {
+    const std::string text = keep_preview(plan, {});
+    return std::string(mentions(text, "stop those programs before you continue") ? "stop" : "") +
+           (mentions(text, "time to live or session timeout") ? " or wait" : "");
+  };
+  CHECK(advice() == "stop");  // it does not answer
+  other.numbers.emplace();
+  net::FenceReport& report =
+      other.status.emplace().members.emplace_back().status.emplace().fence.emplace();
+  CHECK(advice() == "stop");  // it serves
+  report.others = {ahead};
+  CHECK(advice() == "");
+  other.numbers->uses_tree = true;
+  CHECK(advice() == "stop or wait");
+  other.numbers->uses_locks = std::exchange(other.numbers->uses_tree, false);
+  CHECK(advice() == "stop or wait");
+  plan.report.others[0].accepted = fence::Acceptance{.cluster_id = 7, .has_jumped = true};
+  CHECK(advice() == "");  // the locks of this cluster have never stopped
 }
 
 TEST_CASE("a number is refused if new sequences would begin beyond the maximum") {

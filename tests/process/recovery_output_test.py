@@ -13,7 +13,7 @@ from support.series_case import SeriesTest
 # Use a private network, because a restore fails if anything listens at an old member's address.
 isolation.enter_namespaces(network=True)
 
-SEQUENCES, LOCKS = "sequence moves forward", "A holder that this data does not know"
+SEQUENCES, LOCKS = "sequence moves forward", "Lock holders of the old cluster"
 
 
 class RecoveryOutput(SeriesTest):
