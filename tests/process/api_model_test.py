@@ -72,7 +72,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         permissions = {"root": "admin", "ann": "read", "bob": "read"}
         self.access = Users(self.cluster.directory / "access", **permissions)
         self.cluster.options = [
-            "--access", self.access.file, "--allow-delete",
+            *self.access.node_options(), "--allow-delete",
             "--redis-counters", "n*",  # Redis keys that begin with n are counters, others are locks
             "--redirect", "proxy", "--redis-forward",  # the follower answers, and never redirects
             "--durability", "low", "--heartbeat", 20,  # for speed
@@ -84,7 +84,7 @@ class RepliesMatchModels(ProcessTest):  # pylint: disable=too-many-instance-attr
         self.users = []
 
     def connect(self, node):
-        client = ModelClient(node, self.access.secrets, self.random)
+        client = ModelClient(node, self.access, self.random)
         self.addCleanup(client.close)
         return client
 

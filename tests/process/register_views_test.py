@@ -132,7 +132,7 @@ class Views(ProcessTest):
     def setUp(self):
         cluster = self.new_cluster(0, "--durability", "low", "--request-timeout", "15s")
         self.users = Users(cluster.directory / "access", ann="admin", bob="admin")
-        self.node = cluster.add(1, "--access", self.users.file)
+        self.node = cluster.add(1, *self.users.node_options())
         # On a slow clock, no page ends early because the machine is busy.
         self.shim, self.times_s = Clock(self.node), itertools.count(int(time.time()))
         self.http = self.enterContext(Connection(self.node.start().http_endpoint))
@@ -146,13 +146,11 @@ class Views(ProcessTest):
     def write(self, name, text):
         file = self.node.directory.with_name(name)
         file.write_text(text, "utf-8")
-        file.chmod(0o600)
         return file
 
     def series(self, *words):
         self.shim.stop_wall_clock(next(self.times_s))
-        token = self.write("token", self.users.secrets["ann"])
-        return self.assert_exit(0, self.node.ticketd("series", *words, "--token-file", token)).out
+        return self.assert_exit(0, self.users.ticketd("ann", self.node, "series", *words)).out
 
     def json(self, *words):
         return json.loads(self.series(*words, "-o", "json"))

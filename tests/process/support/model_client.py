@@ -68,13 +68,13 @@ def _fits_script(step):
 class ModelClient:
     """Has the connections to one node. Create a new one after the node restarts."""
 
-    def __init__(self, node, secrets, random):
-        self.node, self.secrets, self.random = node, secrets, random
+    def __init__(self, node, users, random):
+        self.node, self.users, self.random = node, users, random
         self.http = http_client.Connection(node.http_endpoint)
         self.redis = {user: redis_client.Connection((node.host, node.redis_port))
-                      for user in secrets}
+                      for user in users.secrets}
         for user, connection in self.redis.items():
-            assert connection.ask("AUTH", user, secrets[user]) == "OK"
+            assert connection.ask("AUTH", user, users.secrets[user]) == "OK"
         self.waiting = {}  # by connection: the Step of each request that waits for a lock
         self.counts = self.read_counts()  # the expected values of ticketd_requests_total
 
@@ -86,7 +86,7 @@ class ModelClient:
         return self.http.request("GET", target, self._headers("root")).text
 
     def _headers(self, user):
-        return [f"Authorization: Bearer {self.secrets[user]}"]
+        return self.users.bearer(user)
 
     def read_counts(self):
         pattern = r'requests_total\{protocol="(\w+)",operation="(\w+)",outcome="(\w+)"\} ([1-9]\d*)'
@@ -200,8 +200,8 @@ class ModelClient:
     # --- The command line -------------------------------------------------------------------------
 
     def ask_cli(self, user, step):
-        answer = self.node.ticketd(*step.words(), *(["-o", "json"] if step.wants_json() else []),
-                                   env={"TICKETD_TOKEN": self.secrets[user]})
+        answer = self.users.ticketd(user, self.node, *step.words(),
+                                    *(["-o", "json"] if step.wants_json() else []))
         succeeds = step.outcome.http_status == 200
         exit_codes = (0,) if succeeds else (1, 2) if step.outcome == INVALID else (1,)
         is_denied = bool(re.search("may not|needs the permission", answer.err))
