@@ -50,7 +50,10 @@ std::string html_of(const Page& page, const Visit& visit) {
   if (page.reloads) out << "<meta http-equiv=\"refresh\" content=\"1\">";
   out << "<title>" << page.title << " - ticketd</title><link rel=\"icon\" href=\"data:,\"><style>";
   out.raw(status::page_style()) << "</style></head><body class=\"register\">" << top_of(page, visit)
-                                << "<main><h1>" << text(page.title) << "</h1>";
+                                << "<main><h1>" << text(page.title);
+  // Each printed sheet repeats the heading, but only the first one has the notices.
+  if (visit.is_fenced) out << " <mark>fenced</mark>";
+  out << "</h1>" << fence_notice(visit);
   if (!visit.is_current) {
     out << notice(
         words("This page may be outdated: no leader has confirmed that this node is up "
@@ -138,6 +141,13 @@ Html form(const Visit& visit, std::string_view page, Visit::Parameters hidden,
 }
 
 Html notice(const Html& sentence) { return Html() << "<p class=\"notice\">" << sentence << "</p>"; }
+
+Html fence_notice(const Visit& visit) {
+  if (!visit.is_fenced) return {};
+  return notice(
+      words("This cluster is fenced, so its register may lack numbers and voids: another cluster "
+            "may have continued the same series. Ask an operator which cluster is in use."));
+}
 
 /// The link leads to /register itself, because a browser sends a password unasked only within the
 /// directory of the page that has demanded it.

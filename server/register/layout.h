@@ -24,7 +24,7 @@ struct Visit {
   Html link(const Html& label, std::string_view page, Parameters parameters = {}) const;
 
   /// Returns true if the page may say that something does not exist.
-  bool is_certain() const { return is_current && !awaits_resume; }
+  bool is_certain() const { return is_current && !awaits_resume && !is_fenced; }
 
   /// The relative URL of the node. All links are relative, so that they work behind a proxy.
   std::string root{};
@@ -32,7 +32,7 @@ struct Visit {
   /// True if the client has not logged in, and may therefore not read all series.
   bool needs_login = false;
   std::uint64_t time_s = 0;
-  /// True if a fence keeps the series from issuing numbers.
+  /// True if a fence has stopped the series. Another cluster may then have changed any of them.
   bool is_fenced = false;
   /// False if the leader has not confirmed that this node's data is up to date.
   bool is_current = false;
@@ -92,6 +92,8 @@ Html form(const Visit& visit, std::string_view page, Visit::Parameters hidden,
           std::string_view label, std::string_view name, std::string_view value,
           std::string_view button, std::string_view type = "search");
 Html notice(const Html& sentence);
+/// Returns nothing unless Visit::is_fenced is set.
+Html fence_notice(const Visit& visit);
 /// Returns nothing unless Visit::needs_login is set.
 Html login_notice(const Visit& visit);
 /// Highlights something that needs an explanation. Returns nothing if `content` is empty.

@@ -135,7 +135,7 @@ class PeriodPage {
       out =
           notice(Html() << "This list is not complete. It covers only " << covered_numbers() << ".")
           << out;
-    } else if (visit_.is_certain() || period_.closed) {
+    } else if (visit_.is_certain() || (period_.closed && !visit_.is_fenced)) {
       out << "<p id=\"complete\">"
           << words(scan_.runs().empty() ? "There are no exceptions: all numbers are simply issued."
                                         : "This list is complete: all other numbers are simply "

@@ -147,7 +147,10 @@ class PageRequest : public http::Parameters {
   void read(Scans scans, std::function<void(const PendingPage&)> next) const {
     if (refuse()) return;
     const http::Reply reply = exchange_.later(nullptr, kExceptionsPerPage * http::kElementBytes);
-    auto scanned = [first = scans.front(), next = std::move(next)](PendingPage page) {
+    auto scanned = [first = scans.front(), next = std::move(next),
+                    is_fenced = source_.is_fenced](PendingPage page) {
+      // A node that has just started may meet the other cluster while the request waits.
+      page.visit.is_fenced = page.visit.is_fenced || is_fenced();
       page.visit.awaits_resume = first->awaits_resume();
       first->lacks_series() ? page.send(no_such_series(page.visit)) : next(page);
     };

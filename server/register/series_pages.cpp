@@ -139,6 +139,7 @@ Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSear
   if (search.found().empty()) {
     page.body << "<p>"
               << (search.has_more()       ? words("No match so far. The next page searches on.")
+                  : !visit.is_certain()   ? words("This node knows no such series.")
                   : !wanted.after.empty() ? words("No further series.")
                   : !wanted.text.empty()  ? words("No series that you may read has such a name.")
                                           : words("There is no series that you may read."))
@@ -165,7 +166,8 @@ Page one_series(const Visit& visit, const std::string& after, const series::Peri
   }
   page.body << periods_table(visit, summary, periods);
   if (periods.accounts().empty()) {
-    page.body << "<p>" << words(after.empty() ? "No number yet." : "No later period.") << "</p>";
+    page.body << "<p>" << words(visit.is_certain() ? "There is" : "This node knows")
+              << words(after.empty() ? " no number yet." : " no later period.") << "</p>";
   }
   const auto to = [&](std::string_view label, const std::string& last) {
     return visit.link(words(label), "/series", {{"series", summary.name}, {"after", last}});
@@ -229,7 +231,7 @@ Html status_section(const Visit& visit, const series::NameSearch& search,
           << ".</p>";
   }
   return Html() << "<section id=\"series\"><h2>Series</h2><div id=\"series-rows\" data-live>"
-                << table.html("first-series") << "<p>"
+                << fence_notice(visit) << table.html("first-series") << "<p>"
                 << words(search.has_more() ? "These are the first series. " : "") << "Open "
                 << visit.link(words("the register"), "")
                 << " for all series, periods and voids.</p></div>"

@@ -16,6 +16,7 @@ from support.browser import PROGRAM, Browser
 from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import SLOWDOWN, absent, main, seeded_uuid, wait_until
 from support.http_client import Connection, curl, request_bytes
+from support.node import ticketd
 from support.register_pages import links_of, words_of
 from support.series_case import SeriesTest
 from support.users import Users
@@ -258,6 +259,39 @@ class Pages(SeriesTest):
                                  not re.search("There (is|are) no|No series|register has", words))
             self.assert_exit(0, node.ticketd("series", "resume", "--all", "--yes"))
 
+    def test_a_fenced_register_says_so_or_is_refused(self):
+        cluster = self.new_cluster(1)
+        old, backup = cluster[1], cluster.directory / "backup"
+        put_all(old, ("a", "a/refs/first", "b", "b/refs/first", "b/close?last=1", "empty"))
+        self.assert_exit(0, old.ticketd("backup", backup))
+        old.stop()
+        new = cluster.add(2)
+        self.assert_exit(0, ticketd(*new.command_line("restore", backup, "--id", 2, "--forward",
+                                                      "clock", "--yes")))
+        new.rejoin()
+        self.assert_exit(0, new.ticketd("series", "resume", "--all", "--yes"))
+        new.stop()
+        put_all(old.rejoin(), ("a/refs/second",))
+        new.rejoin()
+        for node, fence in ((old, "fenced: no numbers"), (new, "fenced: the series")):
+            node.wait_line(fence)
+            wait_until(lambda node=node: "may be outdated" not in get(node, "").text, "a leader")
+            pages = [get(node, ""), get(node, "", name="lost"),
+                     curl(*HTML, f"{node.url}status?document=first"),
+                     *(get(node, "/find", document=each) for each in ("first", "lost")),
+                     *(get(node, path, series=name, show=show)
+                       for path, show in (("/series", ""), ("/voids", ""), ("/period", ""),
+                                          ("/period", "exceptions"))
+                       for name in ("a", "b", "empty", "lost"))]
+            for words in map(words_of, pages):
+                self.assertIn("fenced, so its register may lack numbers and voids", words)
+                self.assertNotRegex(words, "is complete|There (is|are) no|No series|register has")
+            for path in ("register/csv?series=b", "series", "series/b", "series/b/numbers",
+                         "series/b/refs/first"):
+                self.assert_answer(503, fence, curl(node.url + path))
+            for words in (["list"], ["list", "b", "--csv"], ["get", "b", "first"]):
+                self.assert_exit(1, node.ticketd("series", *words, "--request-timeout", 200), fence)
+
 
 @unittest.skipIf(NO_BROWSER, NO_BROWSER)
 class InABrowser(SeriesTest):
@@ -299,11 +333,8 @@ class InABrowser(SeriesTest):
         self.browser.arrive(f"document.title == '{title} - ticketd'")
 
     def test_an_auditor_goes_from_the_status_to_the_voids_of_a_year_and_to_its_file(self):
-        token = self.node.directory.with_name("token")
-        token.write_text(self.users.secrets["shop"], "utf-8")
-        token.chmod(0o600)
-        closed = self.series(self.node, "close", "--period", 2025, "--last", 300, "--yes",
-                             "--token-file", token)
+        closed = self.series(self.node, "close", "--period", 2025, "--last", 300, "--yes")
+        self.assert_exit(0, closed)
         downloads = self.node.directory.with_name("downloads")
         self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(downloads))
         self.browser.call("Emulation.setScriptExecutionDisabled", value=True)
