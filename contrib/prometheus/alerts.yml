@@ -22,7 +22,8 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "One more failed node stops the cluster"}
       - alert: TicketdMemberBehind
-        expr: ticketd_peer_last_heard_seconds > 10 or ticketd_peer_lag_entries > 10000 or (ticketd_peer_lag_entries > 0 and rate(ticketd_peer_round_trip_seconds_count[5m]) == 0)
+        # The last part finds a member that has confirmed no entry to the leader, and so has no lag.
+        expr: ticketd_peer_last_heard_seconds > 10 or ticketd_peer_lag_entries > 10000 or (ticketd_peer_lag_entries > 0 and rate(ticketd_peer_round_trip_seconds_count[5m]) == 0) or ((ticketd_peer_last_heard_seconds and on (job, instance) ticketd_is_leader == 1) unless ticketd_peer_lag_entries)
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Node {{ $labels.peer }} is unreachable or lags far behind"}

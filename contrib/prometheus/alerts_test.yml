@@ -265,6 +265,21 @@ tests:
       - eval_time: 16m
         alertname: TicketdMemberBehind
         exp_alerts: [{exp_labels: {job: t, instance: a, peer: "3", severity: warning}, exp_annotations: {summary: "Node 3 is unreachable or lags far behind"}}]
+  # Node a becomes the leader. Node 2 soon confirms an entry, but node 3 never does, so its lag stays
+  # unknown. The follower b knows no lag at all.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_is_leader{job="t",instance="a"}', values: '0x9 1x20'}
+      - {series: 'ticketd_is_leader{job="t",instance="b"}', values: '0x30'}
+      - {series: 'ticketd_peer_last_heard_seconds{job="t",instance="a",peer="2"}', values: '0x30'}
+      - {series: 'ticketd_peer_last_heard_seconds{job="t",instance="a",peer="3"}', values: '0x30'}
+      - {series: 'ticketd_peer_last_heard_seconds{job="t",instance="b",peer="3"}', values: '0x30'}
+      - {series: 'ticketd_peer_lag_entries{job="t",instance="a",peer="2"}', values: '_x12 0x18'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: TicketdMemberBehind, exp_alerts: []}
+      - eval_time: 16m
+        alertname: TicketdMemberBehind
+        exp_alerts: [{exp_labels: {job: t, instance: a, peer: "3", severity: warning}, exp_annotations: {summary: "Node 3 is unreachable or lags far behind"}}]
   # Node a restarts for its third repair. Node b restarts too, and was repaired long ago.
   - interval: 5m
     input_series:

@@ -177,11 +177,14 @@ void Report::watch_followers(raft::Time now) {
     watch.update(now, follower.match_index, context_.node.last_index());
     const bool is_slow = watch.behind_since().has_value();
     // A new leader does not know yet which entries the follower has.
-    if (follower.match_index.value == 0 && !is_slow) continue;
+    const bool is_known = follower.match_index.value > 0;
+    if (!is_known && !is_slow) continue;
     const std::uint64_t lag = context_.node.last_index().value - follower.match_index.value;
     const std::uint64_t node = follower.id.node.value;
     if ((is_slow || lag >= kBehindMax) && behind_.insert(follower.id).second) {
-      const LogEvent event("member_behind", {{"peer", node}, {"entries", lag}});
+      std::vector<LogEvent::Field> fields{{"peer", node}};
+      if (is_known) fields.push_back({"entries", lag});
+      const LogEvent event("member_behind", std::move(fields));
       logger::info(
           "member {} {}", node,
           is_slow ? why_behind(follower) : "is " + std::to_string(lag) + " entries behind");

@@ -15,6 +15,7 @@ namespace {
 
 /// A follower counts as up to date if it is missing fewer entries than this.
 constexpr std::uint64_t kBehindMax = 1'000;
+constexpr std::string_view kStepIfBehind = "wait until it has caught up, or read its log";
 
 std::string disk_fault_of(const net::MemberView& view) {
   if (!view.status) return {};
@@ -28,20 +29,21 @@ raft::Configuration configuration_of(const net::StatusReply& node) {
   return configuration;
 }
 
-/// Returns why the leader cannot rely on that voter, or an empty string.
-std::string fault_of(const net::MemberView& view, std::uint64_t last_index) {
+/// Returns why the cluster cannot rely on that member. The sentence is empty if it can.
+Fault fault_of(const net::MemberView& view, std::uint64_t last_index) {
   const std::uint64_t silent_us = view.last_heard_us.value_or(kSilentUs);
   if (!view.last_heard_us && view.unreachable.empty())
-    return name_of(view) + " has not been seen yet";
+    return {name_of(view) + " has not been seen yet", kStepIfSilent};
   if (silent_us >= kSilentUs && view.last_heard_us) {
-    return name_of(view) + " silent for " + std::to_string(silent_us / 1'000'000) + " s";
+    return {name_of(view) + " silent for " + std::to_string(silent_us / 1'000'000) + " s",
+            view.unreachable.empty() ? kStepIfSilent : ""};
   }
-  if (!view.unreachable.empty()) return name_of(view) + " cannot be reached";
-  if (!view.behind.empty()) return name_of(view) + " " + escaped(view.behind);
-  const std::uint64_t match = view.match_index ? view.match_index->value : 0;
+  if (!view.unreachable.empty()) return {name_of(view) + " cannot be reached"};
+  if (!view.behind.empty()) return {name_of(view) + " " + escaped(view.behind), kStepIfBehind};
+  const std::uint64_t match = view.match_index ? view.match_index->value : last_index;
   const std::uint64_t behind = last_index - std::min(last_index, match);
-  return behind < kBehindMax ? disk_fault_of(view)
-                             : name_of(view) + " is " + std::to_string(behind) + " entries behind";
+  if (behind < kBehindMax) return {disk_fault_of(view)};
+  return {name_of(view) + " is " + std::to_string(behind) + " entries behind", kStepIfBehind};
 }
 
 /// Returns true if the leader has a recent report of that member.
@@ -116,7 +118,8 @@ Health health_of(const StatusView& view) {
   const net::StatusReply& leader = *view.leader;
   if (!leader.closed.empty()) return {Level::kDown, "not open yet: " + leader.closed};
   const std::size_t voters = configuration_of(leader).voters_and_vacancies();
-  const std::vector<std::string> faults = voter_faults(leader);
+  std::vector<std::string> faults;
+  for (const Fault& fault : voter_faults(leader)) faults.push_back(fault.sentence);
   std::vector<std::string> clocks;
   for (const net::MemberView& member : leader.members) {
     if (!member.member.voter || !is_current(member, leader)) continue;
@@ -143,25 +146,27 @@ Health health_of(const StatusView& view) {
                                (spare == 0 ? "none" : std::to_string(spare))};
 }
 
-std::vector<std::string> voter_faults(const net::StatusReply& leader) {
-  std::vector<std::string> faults;
-  const raft::Configuration configuration = configuration_of(leader);
-  for (const net::MemberView& view : leader.members) {
+std::vector<Fault> voter_faults(const net::StatusReply& node) {
+  std::vector<Fault> faults;
+  const raft::Configuration configuration = configuration_of(node);
+  for (const net::MemberView& view : node.members) {
     if (!view.member.voter && !configuration.has_vacancy_for(view.member)) continue;
-    std::string fault = view.member.id == leader.self ? disk_fault_of(view)
-                                                      : fault_of(view, leader.last_index.value);
-    if (fault.empty() && !view.member.voter) fault = name_of(view) + " does not vote yet";
-    if (!fault.empty()) faults.push_back(std::move(fault));
+    Fault fault = view.member.id == node.self ? Fault{disk_fault_of(view)}
+                                              : fault_of(view, node.last_index.value);
+    if (fault.sentence.empty() && !view.member.voter) {
+      fault = {name_of(view) + " does not vote yet", kStepIfBehind};
+    }
+    if (!fault.sentence.empty()) faults.push_back(std::move(fault));
   }
   return faults;
 }
 
-std::vector<std::string> learner_faults(const net::StatusReply& leader) {
-  std::vector<std::string> faults;
+std::vector<Fault> learner_faults(const net::StatusReply& leader) {
+  std::vector<Fault> faults;
   for (const net::MemberView& view : leader.members) {
     if (!view.member.stays_learner()) continue;
-    std::string fault = fault_of(view, leader.last_index.value);
-    if (!fault.empty()) faults.push_back(std::move(fault));
+    Fault fault = fault_of(view, leader.last_index.value);
+    if (!fault.sentence.empty()) faults.push_back(std::move(fault));
   }
   return faults;
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/status/view.h"
@@ -25,15 +26,28 @@ struct Health {
   };
   Level level = Level::kDown;
   bool is_healthy() const { return level == Level::kHealthy; }
-  /// Says how many voters may fail, or what is wrong. Has no final period.
+  /// Says how many voters may fail, or names the worst problem. warnings_of() has the other
+  /// problems. Has no final period.
   std::string sentence;
 };
 
+/// Why the cluster cannot rely on a member.
+struct Fault {
+  std::string sentence;
+  /// The operator's next step. Empty if another warning describes the fault in more detail.
+  std::string_view step{};
+};
+
+/// The next step for a member that does not answer.
+inline constexpr std::string_view kStepIfSilent =
+    "start it, or check its log and its network; if it is lost, see \"Replace a machine\" in "
+    "docs/operating/running.md";
+
 Health health_of(const StatusView& view);
-/// Returns one sentence for each voter that the leader cannot rely on.
-std::vector<std::string> voter_faults(const net::StatusReply& leader);
+/// Returns a fault for each voter that `node` cannot rely on. Only a leader knows which voters lag.
+std::vector<Fault> voter_faults(const net::StatusReply& node);
 /// Returns the faults of permanent learners. The cluster works without these learners, but they
 /// hold copies of the data for disaster recovery.
-std::vector<std::string> learner_faults(const net::StatusReply& leader);
+std::vector<Fault> learner_faults(const net::StatusReply& leader);
 
 }  // namespace ticketd::status

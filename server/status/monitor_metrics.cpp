@@ -98,12 +98,13 @@ void Monitor::write_peer_metrics(metrics::Page& page) {
               "Voters that are unreachable or do not keep up. Only on the leader.",
               status::voter_faults(view.node).size());
     page.family("ticketd_peer_lag_entries", Kind::kGauge,
-                "Log entries that a member does not have yet. Only on the leader.");
-    for (const raft::FollowerStatus& follower : replica.node().followers(replica.now())) {
-      const std::string peer = std::to_string(follower.id.node.value);
+                "Log entries that a member does not have yet. Only on the leader, and only for "
+                "members that have confirmed an entry to it.");
+    for (const status::MemberRow& row : status::merged_members({view.node, view.node})) {
+      const std::string peer = std::to_string(row.member.id.node.value);
       const auto found = peers.find(peer);
-      if (found == peers.end() || found->second != follower.id) continue;
-      page.value({{"peer", peer}}, replica.node().last_index().value - follower.match_index.value);
+      if (found == peers.end() || found->second != row.member.id || !row.lag) continue;
+      page.value({{"peer", peer}}, *row.lag);
     }
   }
   const auto each = [&](std::string_view name, Kind kind, std::string_view help, auto value_of) {

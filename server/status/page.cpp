@@ -70,7 +70,8 @@ Html head(const Banner& banner, const Page& page) {
   out << "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
          "<meta name=\"viewport\" content=\"width=device-width\"><title>"
       << banner.sign << " " << banner.words
-      << " - ticketd</title><link rel=\"icon\" href=\"data:image/svg+xml,%3Csvg "
+      << " - ticketd</title><link id=\"icon\" data-live rel=\"icon\" "
+         "href=\"data:image/svg+xml,%3Csvg "
          "xmlns='http://www.w3.org/2000/svg' viewBox='0 0 9 9'%3E%3Ccircle cx='4.5' cy='4.5' r='4' "
          "fill='%23"
       << banner.colour << "'/%3E%3C/svg%3E\"><style>";
@@ -98,7 +99,8 @@ Html node_line(const StatusView& view, std::uint64_t now_s) {
       << role_name(node) << " in term " << node.term.value << ", of cluster "
       << hex(node.cluster_id) << ". ticketd " << node.version << ".";
   if (const std::uint64_t at = last_backup_s(node); at > 0) {
-    out << " Last backup: " << span(now_s - std::min(now_s, at)) << " ago.";
+    // The age has its own element, so that its update keeps a selection of the cluster's id.
+    out << " Last backup: <span>" << span(now_s - std::min(now_s, at)) << "</span> ago.";
   }
   if (!view.leader) {
     out << " <b>This page shows only what this node knows, because no leader responded.</b>";
@@ -107,12 +109,12 @@ Html node_line(const StatusView& view, std::uint64_t now_s) {
   return out;
 }
 
-Html notes(const StatusView& view, std::uint64_t now_s) {
+Html notes(const StatusView& view, const Health& health, std::uint64_t now_s) {
   Html out;
   out << "<div id=\"attention\" data-live>";
   const std::vector<std::string> found = warnings_of(view, now_s);
   if (!found.empty()) {
-    out << "<section><h2>Worth a look</h2><ul>";
+    out << "<section><h2>" << (health.is_healthy() ? "Worth a look" : "What to do") << "</h2><ul>";
     for (const std::string& note : found)
       out << "<li>" << with_commands(as_sentence(note)) << "</li>";
     out << "</ul></section>";
@@ -157,7 +159,8 @@ Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
   out << "</td><td data-is=\"Version\">" << (row.status ? row.status->version : "")
       << "</td><td data-is=\"Peer TLS\">"
       << (row.status && row.status->tls ? to_string(row.status->tls->mode) : "-")
-      << "</td><td class=\"n\" data-is=\"Entries behind\">" << (row.lag ? number(*row.lag) : "-")
+      << "</td><td class=\"n\" data-is=\"Entries behind\">"
+      << (row.lag ? number(*row.lag) : "unknown")
       << "</td><td class=\"n\" data-is=\"Last heard\">" << (is_silent(row) ? "\u26a0 " : "")
       << heard_text(row) << "</td><td class=\"n\" data-is=\"Verified\">"
       << verified_text(row, now_s) << "</td><td class=\"n\" data-is=\"Free space\">"
@@ -272,7 +275,7 @@ std::string html_of(const Page& page) {
   Html out;
   out << head(banner, page) << "<body>" << sentence(banner, health)
       << "<section id=\"lost\" role=\"status\" hidden></section><main>"
-      << node_line(page.view, page.now_s) << notes(page.view, page.now_s)
+      << node_line(page.view, page.now_s) << notes(page.view, health, page.now_s)
       << members(page.view, page.now_s) << page.section
       << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
       << charts(page.steps, last_minute(page.view)) << "</section>"

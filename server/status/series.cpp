@@ -119,12 +119,17 @@ bool are_all_paused(const net::StatusReply& node) {
 std::string pause_note(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   const std::uint64_t paused = totals.paused_series;
+  if (paused == totals.series_paused_by_operator) return operator_pause_note(node);
+  return number(paused) + (paused == 1 ? " series is" : " series are") +
+         " paused since a recovery, a restore or a `keep`: run `ticketd series resume NAME FILE`, "
+         "or `ticketd series resume --all FILE`";
+}
+
+std::string operator_pause_note(const net::StatusReply& node) {
+  const std::uint64_t paused = series_totals(node).series_paused_by_operator;
   if (paused == 0) return "";
   return number(paused) + (paused == 1 ? " series is" : " series are") +
-         (paused == totals.series_paused_by_operator
-              ? " paused by an operator: to end that, run `ticketd series resume NAME`"
-              : " paused since a recovery, a restore or a `keep`: run `ticketd series resume NAME "
-                "FILE`, or `ticketd series resume --all FILE`");
+         " paused by an operator: to end that, run `ticketd series resume NAME`";
 }
 
 std::string behind_note(const net::StatusReply& node) {

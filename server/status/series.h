@@ -15,6 +15,8 @@ ServicePart series_part();
 bool are_all_paused(const net::StatusReply& node);
 /// Returns a sentence about series that are paused, or an empty string.
 std::string pause_note(const net::StatusReply& node);
+/// Like pause_note(), for the series that an operator has paused.
+std::string operator_pause_note(const net::StatusReply& node);
 /// Returns a sentence if only series that are declared later would be paused, or an empty string.
 std::string open_pause_note(const net::StatusReply& node);
 /// Returns a sentence that names the series that are behind their application, or an empty string.

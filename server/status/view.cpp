@@ -26,7 +26,6 @@ const net::MemberView* find_member(const net::StatusReply& reply, raft::MemberId
 
 /// Copies values from `view` that `row` does not have yet.
 void fill(MemberRow& row, const net::MemberView& view) {
-  if (!row.match_index) row.match_index = view.match_index;
   if (!row.last_heard_us) row.last_heard_us = view.last_heard_us;
   if (!row.status) row.status = view.status;
 }
@@ -72,6 +71,9 @@ std::vector<MemberRow> merged_members(const StatusView& view) {
       row.unlisted = led->unlisted;
     }
     fill(row, seen);
+    row.match_index = (led != nullptr ? *led : seen).match_index;
+    // A new leader begins with 0 for each member, whatever that member's log holds.
+    if (row.match_index == raft::Index(0)) row.match_index.reset();
     row.unreachable = (led != nullptr ? *led : seen).unreachable;
     row.behind = (led != nullptr ? *led : seen).behind;
     if (view.leader && row.match_index) {
@@ -285,7 +287,9 @@ std::string log_format_note(const StatusView& view) {
     newest = std::max(newest.value_or(reads), reads);
   }
   if (!newest || *newest <= active) return {};
-  if (oldest < newest) return "some members cannot read format " + number(*newest) + " yet";
+  if (oldest < newest) {
+    return "some members cannot read format " + number(*newest) + " yet: upgrade ticketd on them";
+  }
   return "all members support log format " + number(*newest) +
          ": run `ticketd upgrade` to activate it";
 }

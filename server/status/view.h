@@ -24,7 +24,8 @@ struct StatusView {
 /// A member, as described by the contacted node and the leader. `unlisted` is the leader's
 /// verdict. So are `unreachable` and `behind`, if a leader has answered.
 struct MemberRow : net::MemberView {
-  /// Number of log entries that the member has not acknowledged to the leader.
+  /// Number of log entries that the member has not acknowledged to the leader. Unset, like
+  /// `match_index`, until the member has acknowledged an entry to this leader.
   std::optional<std::uint64_t> lag{};
   /// Time since the leader last received a message from this member. If no message has arrived yet,
   /// the time since the leader started. 0 if unknown.

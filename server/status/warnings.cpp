@@ -26,10 +26,11 @@ constexpr std::uint64_t kCertificateNearS = 14UL * 86'400;
 /// A member that is silent for this long counts as permanently gone. A reboot takes less time.
 constexpr std::uint64_t kReplacedUs = 60'000'000;
 
-/// Returns text such as "nodes 1 and 2 run 1.2.0, node 3 runs 1.1.0". Returns an empty string if
-/// all nodes have the same value.
+/// Returns text such as "nodes 1 and 2 run 1.2.0, node 3 runs 1.1.0", followed by `step`. Returns
+/// an empty string if all nodes have the same value.
 std::string differences(const std::map<std::string, std::vector<std::string>>& nodes_by_value,
-                        const std::string& one_does, const std::string& several_do) {
+                        const std::string& one_does, const std::string& several_do,
+                        const std::string& step) {
   if (nodes_by_value.size() < 2) return {};
   std::string text;
   for (const auto& [value, nodes] : nodes_by_value) {
@@ -40,7 +41,7 @@ std::string differences(const std::map<std::string, std::vector<std::string>>& n
     }
     text += " " + (nodes.size() == 1 ? one_does : several_do) + " " + value;
   }
-  return text;
+  return text + ": " + step;
 }
 
 std::string backup_note(std::uint64_t last_s, std::uint64_t now_s) {
@@ -72,8 +73,7 @@ std::string access_note(const std::vector<MemberRow>& members) {
     files[file == "none" ? "no access file" : "access file " + file].push_back(
         number(row.member.id.node));
   }
-  const std::string difference = differences(files, "has", "have");
-  return difference.empty() ? "" : difference + ": start all nodes with the same --access FILE";
+  return differences(files, "has", "have", "start all nodes with the same --access FILE");
 }
 
 std::string counters_note(const std::vector<MemberRow>& members) {
@@ -85,8 +85,7 @@ std::string counters_note(const std::vector<MemberRow>& members) {
     lists[hash == 0 ? "no Redis counters" : "Redis counters " + hex(hash).substr(0, 8)].push_back(
         number(row.member.id.node));
   }
-  const std::string difference = differences(lists, "has", "have");
-  return difference.empty() ? "" : difference + ": start all nodes with the same --redis-counters";
+  return differences(lists, "has", "have", "start all nodes with the same --redis-counters");
 }
 
 /// Names the silent voters that the leader's --cluster list lacks, which seem to be gone for good.
@@ -156,8 +155,34 @@ std::vector<std::string> copy_notes(const std::vector<MemberRow>& members) {
 
 std::vector<std::string> learner_notes(const StatusView& view) {
   if (!view.leader) return {};
-  std::vector<std::string> notes = learner_faults(*view.leader);
-  for (std::string& note : notes) note += ": this learner's copy of the data is out of date";
+  std::vector<std::string> notes;
+  for (const auto& [sentence, step] : learner_faults(*view.leader)) {
+    notes.push_back(sentence + ": this learner's copy of the data is out of date" +
+                    (step.empty() ? "" : "; " + std::string(step)));
+  }
+  return notes;
+}
+
+std::string leader_note(const StatusView& view) {
+  if (view.leader) return {};
+  if (view.node.leader) {
+    return "the leader's status is missing: try again, or ask node " +
+           number(view.node.leader->node) + " itself";
+  }
+  return "only a majority of the voters can elect a leader: start them, and check the network "
+         "between them; if most of them are lost, see docs/operating/recovery.md";
+}
+
+/// Names what stops numbers now, and then the voters that have failed.
+std::vector<std::string> outage_notes(const StatusView& view) {
+  const net::StatusReply& best = view.leader ? *view.leader : view.node;
+  std::vector<std::string> notes{view.node.fenced, leader_note(view), pause_note(best)};
+  if (std::string note = operator_pause_note(best); note != notes.back()) {
+    notes.push_back(std::move(note));
+  }
+  for (const auto& [sentence, step] : voter_faults(best)) {
+    if (!step.empty()) notes.push_back(sentence + ": " + std::string(step));
+  }
   return notes;
 }
 
@@ -166,13 +191,15 @@ std::vector<std::string> learner_notes(const StatusView& view) {
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
   std::map<std::string, std::vector<std::string>> versions, levels;
   const std::vector<MemberRow> members = merged_members(view);
-  std::vector<std::string> notes = copy_notes(members);
+  std::vector<std::string> notes = outage_notes(view);
+  notes.append_range(copy_notes(members));
   for (std::string& note : machine_notes(members, now_s)) notes.push_back(std::move(note));
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
     if (!row.unreachable.empty()) {
       notes.push_back("node " + node + " cannot be reached at " +
-                      escaped(row.member.addresses.peer) + ": " + row.unreachable);
+                      escaped(row.member.addresses.peer) + ": " + row.unreachable + "; " +
+                      std::string(kStepIfSilent));
     }
     if (!row.status) continue;
     if (row.status->space_low) {
@@ -197,15 +224,19 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
     levels[to_string(row.status->durability)].push_back(node);
   }
   for (std::string& note : learner_notes(view)) notes.push_back(std::move(note));
-  notes.insert(notes.end(), {replaced_note(members), differences(versions, "runs", "run"),
-                             differences(levels, "has durability", "have durability"),
-                             access_note(members), counters_note(members), log_format_note(view)});
+  notes.insert(notes.end(),
+               {replaced_note(members),
+                differences(versions, "runs", "run", "upgrade the older nodes, one by one"),
+                differences(levels, "has durability", "have durability",
+                            "start all nodes with the same --durability"),
+                access_note(members), counters_note(members), log_format_note(view)});
   for (std::string& note : sequence_notes(view)) notes.push_back(std::move(note));
   notes.insert(notes.end(),
                {behind_note(view.node), shut_note(view.node), open_pause_note(view.node),
                 range_note(view.node), growth_note(view.node, now_s),
                 backup_note(last_backup_s(view.node), now_s)});
   std::erase(notes, "");
+  std::erase(notes, health_of(view).sentence);
   return notes;
 }
 

@@ -6,6 +6,7 @@ import re
 from status_page_test import page
 from support.certificates import Authority
 from support.harness import ProcessTest, main, wait_until
+from support.http_client import curl
 
 OTHER_HOST = "subjectAltName=DNS:other.example"
 
@@ -85,6 +86,27 @@ class Warnings(ProcessTest):
         shown = page(node).texts["attention"].lower().replace(" ", "")
         for each in warnings:
             self.assertIn(re.sub("[` ]", "", each.lower()), shown)
+
+    def test_a_dead_leader_hides_no_other_problem_and_has_no_known_lag(self):
+        cluster = self.new_cluster(3)
+        dead = cluster.leader()
+        for action in ("create", "pause"):
+            self.assert_exit(0, dead.ticketd("series", action, "invoices"))
+        dead.kill()
+        leader = cluster.leader()
+        follower, = cluster.followers()
+        wait_until(lambda: f"node {dead.id} cannot be reached at" in str(follower.status()),
+                   "the loss to be seen")
+        self.assertRegex(self.assert_exit(1, follower.ticketd("status", "--check")).out,
+                         f"^at risk.*\nwarning: 1 series is paused.*`ticketd series resume NAME`\n"
+                         f"warning: node {dead.id} cannot be reached at .*; start it")
+        self.assertIn("ticketd series resume NAME", page(follower).texts["attention"])
+        wait_until(lambda: re.findall(r'(?m)^ticketd_peer_lag_entries{peer="(\d)"}',
+                                      curl(leader.url + "metrics").text) == [str(follower.id)],
+                   "a lag only for the follower")
+        for node in (leader, follower):
+            self.assertEqual([(None, None)], [(each["match_index"], each["lag"]) for each in
+                                              node.status()["members"] if each["id"] == dead.id])
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import signal
 import unittest
 import urllib.parse
 from html.parser import HTMLParser
@@ -13,10 +14,12 @@ from support.browser import PROGRAM, Browser
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
 from support.http_client import curl, ticket
+from support.users import Users
 
 BROWSER = ("-H", "Accept: text/html,application/xhtml+xml,*/*;q=0.8")
 HOSTILE = '"><img src=x onerror=alert(1)>'
 QUOTED = urllib.parse.quote(HOSTILE, safe="")
+GREEN, YELLOW, GRAY = "12683a", "f7c948", "565e6a"
 NO_BROWSER = "" if PROGRAM else absent("chromium")
 # Directory for screenshots of the page.
 SCREENSHOTS = os.environ.get("TICKETD_TEST_SCREENSHOTS")
@@ -130,6 +133,16 @@ class InABrowser(ProcessTest):
         wait_until(lambda: text in self.browser.text(element),
                    lambda: f"{text!r} in {self.browser.text(element)!r}")
 
+    def assert_banner(self, words, color):
+        self.shows("health", words)
+        self.assertIn(words, self.browser.run("document.title"))
+        self.assertIn(f"%23{color}", self.browser.run("document.getElementById('icon').href"))
+        self.assertEqual("rgb({}, {}, {})".format(*bytes.fromhex(color)), self.browser.run(
+            "getComputedStyle(document.getElementById('health')).backgroundColor"))
+
+    def select(self, selector):
+        self.browser.run(f"getSelection().selectAllChildren(document.querySelector({selector!r}))")
+
     def test_the_status_page_works_under_its_content_security_policy(self):
         self.browser.open(self.leader.url)
         self.assertTrue(self.browser.run("location.href").endswith("/status"))
@@ -165,10 +178,44 @@ class InABrowser(ProcessTest):
         self.assertEqual("prefix", self.browser.run("document.activeElement.id"))
         self.assertEqual("ord", self.browser.run("document.activeElement.value"))
         self.follower.kill()
-        self.shows("lost", "No response from this node since")
+        self.assert_banner("No response", GRAY)
+        self.shows("lost", "state is unknown")
         self.follower.rejoin()
         wait_until(lambda: self.browser.run("document.getElementById('lost').hidden"),
                    "the node to be back")
+
+    def test_the_banner_follows_the_cluster_despite_a_selection_and_in_a_hidden_tab(self):
+        self.browser.open(self.follower.url)
+        self.assert_banner("All is well", GREEN)
+        self.browser.run("Object.defineProperty(document, 'hidden', {value: true}), 0")
+        self.select("#rows bdi")
+        self.leader.kill()
+        self.assert_banner("Needs attention", YELLOW)
+        self.assertEqual(HOSTILE, self.browser.run("getSelection().toString()"))
+        self.select("#health h1")
+        self.leader.rejoin()
+        self.assert_banner("All is well", GREEN)
+
+    def test_the_banner_turns_gray_while_the_node_is_frozen(self):
+        self.browser.open(self.follower.url)
+        self.assert_banner("All is well", GREEN)
+        self.follower.pause()
+        try:
+            self.assert_banner("No response", GRAY)
+        finally:
+            self.follower.resume()
+        self.assert_banner("All is well", GREEN)
+
+    def test_the_banner_asks_for_a_login_after_a_401(self):
+        cluster = self.new_cluster()
+        users = Users(cluster.directory / "access", ops="observe")
+        users.write("observe", ops="observe")
+        node = cluster.add(1, "--access", users.file).start()
+        self.browser.open(node.url + "status")
+        self.assert_banner("All is well", GREEN)
+        users.write(ops="observe")
+        node.terminate(signal.SIGHUP)
+        self.assert_banner("Login needed", GRAY)
 
     def test_the_page_is_complete_without_javascript(self):
         self.browser.call("Emulation.setScriptExecutionDisabled", value=True)

@@ -153,7 +153,8 @@ TEST_CASE("problems are reported for permanent learners, but not for joining one
   CHECK(learner_faults(*view.leader).empty());
   for (const std::size_t i : {3U, 4U}) view.leader->members[i].last_heard_us = 40'000'000;
   view.leader->members[4].member.promote = true;
-  CHECK(learner_faults(*view.leader) == std::vector<std::string>{"node 4 silent for 40 s"});
+  REQUIRE(learner_faults(*view.leader).size() == 1);
+  CHECK(learner_faults(*view.leader)[0].sentence == "node 4 silent for 40 s");
   CHECK(health_of(view).is_healthy());
 }
 

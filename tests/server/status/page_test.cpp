@@ -146,6 +146,12 @@ TEST_CASE("the page lists silent members first") {
   CHECK(has(markup, "40 s ago"));
 }
 
+TEST_CASE("the page does not guess the lag of a member that the leader has not heard from") {
+  Page shown = page();
+  change(shown.view, 2, [](net::MemberView& member) { member.match_index = raft::Index(0); });
+  CHECK(has(html_of(shown), "data-is=\"Entries behind\">unknown<"));
+}
+
 TEST_CASE("the page says when each member last verified its data") {
   Page shown = page();
   change(shown.view, 2, [&](net::MemberView& of) { of.status->verified_s = shown.now_s - 7200; });

@@ -111,6 +111,16 @@ TEST_CASE("a member that is ahead of the leader's reported last index has a lag 
   CHECK(merged_members(view)[1].lag == 0);
 }
 
+TEST_CASE("a member's lag is unknown until it has confirmed an entry to the leader") {
+  StatusView view{reply(id(2, 3), Role::kFollower), leader_reply()};
+  view.node.members[1].match_index = Index(100);  // of its own log, which may not be the leader's
+  for (const std::size_t index : {1U, 2U}) {
+    view.leader->members[index].match_index = Index(0);
+    CHECK_FALSE(merged_members(view)[index].match_index);
+    CHECK_FALSE(merged_members(view)[index].lag);
+  }
+}
+
 TEST_CASE("the role of a node can be leader, follower, candidate or learner") {
   CHECK(role_name(reply(id(1, 1), Role::kLeader)) == "leader");
   CHECK(role_name(reply(id(2, 3), Role::kFollower)) == "follower");
@@ -267,7 +277,7 @@ role     follower in term 7
 leader   node 1
 health   healthy: 2 of 2 voters, may lose none
 log      commit 98, applied 97, last 100, compacted 10, configuration 5
-format   log format 3; some members cannot read format 4 yet
+format   log format 3; some members cannot read format 4 yet: upgrade ticketd on them
 state    3 sequences, 5 idempotency keys, digest 0000000000001234
 space    12.0 MiB of 1000.0 MiB used, 988.0 MiB free
 load     - tickets/s, p99 - in the last minute
@@ -285,7 +295,7 @@ TEST_CASE("the status text says why a newer log format is not active yet") {
   const auto says = [&view](const std::string& line) {
     return status_text(view).contains("\nformat   " + line + "\n");
   };
-  CHECK(says("log format 3; some members cannot read format 4 yet"));
+  CHECK(says("log format 3; some members cannot read format 4 yet: upgrade ticketd on them"));
   for (net::MemberView& member : view.leader->members) {
     member.status.emplace();
     member.status->newest_format = 4;

@@ -2,7 +2,10 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "server/status/health.h"
+#include "services/series/encoding.h"
 #include "tests/server/status/views.h"
 
 namespace ticketd::status {
@@ -14,6 +17,87 @@ using testing::kNow;
 using Notes = std::vector<std::string>;
 
 TEST_CASE("a healthy cluster needs no attention") { CHECK(warnings_of(healthy(), kNow).empty()); }
+
+struct Problem {
+  void (*cause)(StatusView&);
+  /// One line must have both texts.
+  std::string_view subject;
+  std::string_view step;
+};
+
+/// A recovery has paused two series, and an operator one of them.
+void pause_series(StatusView& view) {
+  const series::Totals totals{.series = 2, .paused_series = 2, .series_paused_by_operator = 1};
+  view.node.services = {{series::kServiceNumber, encode(totals)}};
+  if (view.leader) view.leader->services = view.node.services;
+}
+
+constexpr Problem kProblems[] = {
+    {[](StatusView& view) { view.node.fenced = "fenced: run `ticketd keep`"; }, "fenced", "keep"},
+    {pause_series, "a recovery", "resume --all FILE`"},
+    {pause_series, "an operator", "resume NAME`"},
+    {[](StatusView& view) { view.leader.reset(); }, "leader", "ask node 1"},
+    {[](StatusView& view) {
+       change(view, 1, [](net::MemberView& of) { of.unreachable = "Connection refused"; });
+     },
+     "node 2 cannot be reached", "start it"},
+    {[](StatusView& view) {
+       change(view, 2, [](net::MemberView& of) { of.last_heard_us = kSilentUs; });
+     },
+     "node 3 silent", "start it"},
+    {[](StatusView& view) {
+       change(view, 3, [](net::MemberView& of) { of.behind = "is receiving a snapshot"; });
+     },
+     "node 4 is receiving", "wait until"},
+    {[](StatusView& view) {
+       change(view, 0, [](net::MemberView& of) { of.status->space_low = true; });
+     },
+     "node 1", "larger --db-size"},
+    {[](StatusView& view) {
+       change(view, 0, [](net::MemberView& of) { of.status->disk_hangs = true; });
+     },
+     "disk of node 1", "check it"},
+    {[](StatusView& view) {
+       change(view, 0, [](net::MemberView& of) { of.status->clock_error_s = 60; });
+     },
+     "clock of node 1", "set it"},
+    {[](StatusView& view) {
+       change(view, 0, [](net::MemberView& of) { of.status->certificate_end_s = kNow; });
+     },
+     "certificate of node 1", "renew it"},
+};
+
+TEST_CASE("each problem is shown once with its next step, whatever else is wrong") {
+  for (const Problem& problem : kProblems) {
+    for (const Problem& other : kProblems) {
+      StatusView view = healthy();
+      view.node.time_s = kNow;
+      view.node.members.push_back(testing::member(4));
+      view.leader = view.node;
+      problem.cause(view);
+      other.cause(view);
+      Notes lines = warnings_of(view, kNow);
+      lines.push_back(health_of(view).sentence);
+      const auto count = std::ranges::count_if(lines, [&problem](const std::string& line) {
+        return line.contains(problem.subject) && line.contains(problem.step);
+      });
+      CAPTURE(problem.subject);
+      CAPTURE(other.subject);
+      CHECK(count == 1);
+      CHECK_FALSE(health_of(view).is_healthy());
+    }
+  }
+}
+
+TEST_CASE("a node without a leader says what an election needs") {
+  StatusView view = healthy();
+  view.leader.reset();
+  view.node.leader.reset();
+  for (net::MemberView& member : view.node.members) member.match_index.reset();
+  view.node.last_index = raft::Index(5'000);
+  REQUIRE(warnings_of(view, kNow).size() == 1);
+  CHECK(warnings_of(view, kNow)[0].starts_with("only a majority of the voters can elect"));
+}
 
 TEST_CASE("a running copy is reported once, and only by members that still answer") {
   StatusView view = healthy();
@@ -28,17 +112,19 @@ TEST_CASE("a running copy is reported once, and only by members that still answe
   for (const std::size_t index : {1U, 2U}) {
     change(view, index, [](net::MemberView& member) { member.last_heard_us = kSilentUs; });
   }
-  CHECK(warnings_of(view, kNow).empty());
+  for (const std::string& note : warnings_of(view, kNow)) CHECK_FALSE(note.contains("copy"));
 }
 
 TEST_CASE("members with different versions or settings are reported") {
   StatusView view = healthy();
   change(view, 2, [](net::MemberView& member) { member.status->version = "1.1.0"; });
-  CHECK(warnings_of(view, kNow) == Notes{"node 3 runs 1.1.0, nodes 1 and 2 run 1.2.0"});
+  CHECK(warnings_of(view, kNow) ==
+        Notes{"node 3 runs 1.1.0, nodes 1 and 2 run 1.2.0: upgrade the older nodes, one by one"});
   view = healthy();
   change(view, 0, [](net::MemberView& member) { member.status->durability = Durability::kLow; });
   CHECK(warnings_of(view, kNow) ==
-        Notes{"nodes 2 and 3 have durability high, node 1 has durability low"});
+        Notes{"nodes 2 and 3 have durability high, node 1 has durability low: start all nodes with "
+              "the same --durability"});
   view = healthy();
   for (std::size_t member = 0; member < 3; ++member) {
     change(view, member, [](net::MemberView& of) { of.status->access = "1f0c22ab"; });
@@ -97,14 +183,17 @@ TEST_CASE("an unreachable member is reported with its address and the reason") {
   StatusView view = healthy();
   change(view, 1, [](net::MemberView& member) { member.unreachable = "Connection refused"; });
   CHECK(warnings_of(view, kNow) ==
-        Notes{"node 2 cannot be reached at 10.0.0.2:9000: Connection refused"});
+        Notes{"node 2 cannot be reached at 10.0.0.2:9000: Connection refused; " +
+              std::string(kStepIfSilent)});
 }
 
 TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the --cluster list") {
   StatusView view = healthy();
   const auto silent_for = [&view](std::optional<std::uint64_t> heard_us) {
     change(view, 2, [heard_us](net::MemberView& each) { each.last_heard_us = heard_us; });
-    return warnings_of(view, kNow);
+    Notes notes = warnings_of(view, kNow);
+    std::erase_if(notes, [](const std::string& note) { return note.ends_with(kStepIfSilent); });
+    return notes;
   };
   CHECK(silent_for(7'200'000'000).empty());
   change(view, 2, [](net::MemberView& each) { each.unlisted = true; });
@@ -128,7 +217,8 @@ TEST_CASE("the status warns about a learner that is out of date") {
   CHECK(warnings_of(view, kNow).empty());
   change(view, 2, [](net::MemberView& member) { member.last_heard_us = 40'000'000; });
   CHECK(warnings_of(view, kNow) ==
-        Notes{"node 3 silent for 40 s: this learner's copy of the data is out of date"});
+        Notes{"node 3 silent for 40 s: this learner's copy of the data is out of date; " +
+              std::string(kStepIfSilent)});
 }
 
 TEST_CASE("a member that is low on space is reported, with advice on what to do") {
