@@ -29,8 +29,8 @@ Error open_peer_port(const server::SecurityOptions& security) {
   }
   return Error{text +
                "\nA running cluster must switch to TLS before it gets an access file, or while it\n"
-               "still runs 2.0.0. Set cluster_key and `peer_tls = accept`, then `prefer`, and then\n"
-               "`require`. Apply each value to all nodes, with SIGHUP, before the next.\n"
+               "still runs 2.0.0. Set cluster_key and `peer_tls = accept`, then `prefer`, and\n"
+               "then `require`. Apply each value to all nodes, with SIGHUP, before the next.\n"
                "See docs/operating/upgrading.md#protect-the-peer-port"};
 }
 

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
-"""No node is open, or keeps its numbers in memory, by accident. A cluster is closed under load, both
-on this release and before its upgrade.
-tests/cli/protection_test.cpp has the table of options."""
+"""No node is open, or keeps its numbers in memory, by accident. A cluster is closed under load, on
+this release and before its upgrade. tests/cli/protection_test.cpp has the table of options."""
 
 import os
 import re
