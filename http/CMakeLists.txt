@@ -7,7 +7,7 @@ ticketd_library(http
           server.cpp target.cpp
           parser/accept.cpp parser/cross_site.cpp parser/line_scanner.cpp parser/parser.cpp
           parser/parser_head.cpp parser/text.cpp
-          routes/ignored_names.cpp routes/json_fields.cpp routes/locks.cpp routes/mentions.cpp
+          routes/json_fields.cpp routes/locks.cpp routes/mentions.cpp
           routes/monitor.cpp routes/parameters.cpp routes/series.cpp routes/series_batch.cpp
           routes/series_csv.cpp routes/series_responses.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp

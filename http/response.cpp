@@ -40,7 +40,7 @@ void write_framing(std::string& out, Framing framing) {
   out.append(
       "Access-Control-Allow-Credentials: true\r\n"
       "Access-Control-Expose-Headers: Idempotency-Replayed, Retry-After, Ticketd-Applied-Index, "
-      "Ticketd-Error, Ticketd-Ignored\r\n"
+      "Ticketd-Error\r\n"
       "Vary: Origin\r\n");
 }
 
@@ -178,9 +178,6 @@ void ResponseWriter::write(std::string& out, const Response& response, Framing f
   }
   if (response.problem) {
     write_header(out, "Ticketd-Error", name_of(response.problem->verdict));
-  }
-  if (!response.ignored.empty()) {
-    write_header(out, "Ticketd-Ignored", response.ignored);
   }
   if (response.retry) {
     write_header(out, "Retry-After", "1");

@@ -60,8 +60,6 @@ struct Response {
   std::uint64_t partial_bytes = 0;
   /// Set if the response is a refusal.
   std::optional<Problem> problem{};
-  /// Value of the Ticketd-Ignored header (see IgnoredNames), or empty.
-  std::string ignored{};
 };
 
 /// The properties of a response that depend on the request's headers and method.

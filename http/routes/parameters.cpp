@@ -149,9 +149,8 @@ void Parameters::add_unknown(std::string_view name, std::string_view field,
   } else if (const auto header = find_mention(field, signature.headers)) {
     fail(std::string(*header) + " belongs in a header, not in the query");
   } else if (signature.is_strict) {
-    fail("unknown parameter " + shown(name) + ": " + what_it_takes(signature));
-  } else {
-    ignored_.add(name);
+    fail("unknown parameter " + shown(name) + ": " + what_it_takes(signature) +
+         ". Correct or remove it");
   }
 }
 

@@ -11,7 +11,6 @@
 #include "base/result.h"
 #include "http/request.h"
 #include "http/response.h"
-#include "http/routes/ignored_names.h"
 #include "http/routes/mentions.h"
 
 namespace ticketd::http {
@@ -28,7 +27,7 @@ struct Signature {
   /// If true, a body must be a form or a JSON object with parameters. Otherwise it may be anything
   /// that has no field with one of `names` or `headers`.
   bool reads_body = false;
-  /// If true, unknown parameters are refused instead of ignored.
+  /// If true, unknown parameters are refused. Only pages and health checks ignore them.
   bool is_strict = false;
 };
 
@@ -59,7 +58,6 @@ class Parameters {
   }
   void fail(const std::string& message, Status status = Status::kBadRequest);
   const std::optional<Response>& refusal() const { return refusal_; }
-  const IgnoredNames& ignored() const { return ignored_; }
 
  private:
   struct Decoded {
@@ -78,7 +76,6 @@ class Parameters {
   std::vector<Decoded> decoded_;
   std::vector<std::string> repeated_;
   bool has_json_field_ = false;
-  IgnoredNames ignored_;
   std::optional<Response> refusal_;
 };
 

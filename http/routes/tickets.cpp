@@ -6,7 +6,6 @@
 
 #include "http/answers.h"
 #include "http/exchange.h"
-#include "http/routes/ignored_names.h"
 #include "http/routes/ticket_answers.h"
 #include "services/ticket/answers.h"
 
@@ -41,35 +40,30 @@ struct Answerer {
   /// Status for a redirect to the leader.
   Status moved;
   bool has_idempotency_key = false;
-  std::string ignored{};
 
   void operator()(const ticket::Answer& answer) const {
     const auto* done = std::get_if<ticket::Done>(&answer);
-    if (done != nullptr && shape == Shape::kNumber && !done->replayed && ignored.empty()) {
+    if (done != nullptr && shape == Shape::kNumber && !done->replayed) {
       return reply.send_number(done->first);
     }
     send(answer);
   }
   [[gnu::noinline]] void send(const ticket::Answer& answer) const {
     const auto* done = std::get_if<ticket::Done>(&answer);
-    if (done != nullptr) return respond(http::done(shape, *done), ticket::outcome_of(answer));
+    if (done != nullptr) return reply.send(http::done(shape, *done), ticket::outcome_of(answer));
     if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
-      return respond(outcome_unknown(*unknown, has_idempotency_key), metrics::Outcome::kUnknown);
+      return reply.send(outcome_unknown(*unknown, has_idempotency_key), metrics::Outcome::kUnknown);
     }
     refuse(std::get<services::Refusal>(answer));
   }
   void operator()(const ticket::QueryAnswer& answer) const {
     const auto* result = std::get_if<ticket::QueryResult>(&answer);
-    if (result != nullptr) return respond(found(shape, *result), metrics::Outcome::kDone);
+    if (result != nullptr) return reply.send(found(shape, *result), metrics::Outcome::kDone);
     refuse(std::get<services::Refusal>(answer));
   }
   void refuse(const services::Refusal& answer) const {
     if (answer.leader) return reply.redirect(moved, answer.leader->of("http"));
-    respond(not_done(answer), ticket::outcome_of(answer));
-  }
-  void respond(Response response, metrics::Outcome outcome) const {
-    if (!ignored.empty()) response.ignored = ignored;
-    reply.send(response, outcome);
+    reply.send(not_done(answer), ticket::outcome_of(answer));
   }
 };
 
@@ -88,8 +82,7 @@ class Handler {
       : route_(route),
         service_(service),
         mode_(redirect_mode(route, options)),
-        is_forbidden_(is_forbidden(route, options)),
-        log_(route.method, route.path) {}
+        is_forbidden_(is_forbidden(route, options)) {}
 
   [[gnu::flatten]] void operator()(const Exchange& exchange) {
     Parameters given(exchange.request(), *route_.signature);
@@ -98,22 +91,19 @@ class Handler {
     if (asked != nullptr && is_forbidden_) {
       return exchange.answer(delete_forbidden(), route_.counted);
     }
-    if (asked == nullptr) {
-      std::get<Response>(parsed).ignored = log_.report(given.ignored());
-      return exchange.answer(std::get<Response>(parsed), route_.counted);
-    }
+    if (asked == nullptr) return exchange.answer(std::get<Response>(parsed), route_.counted);
     if (has_names_in_parameters(route_)) {
       const ticket::Query& query = std::get<ticket::Read>(asked->what).query;
       if (const auto refusal = refuse(exchange, route_.needs, query)) {
         return exchange.answer(*refusal, route_.counted);
       }
     }
-    ask(exchange, *asked, given.ignored());
+    ask(exchange, *asked);
   }
 
  private:
   /// Moves from `asked`.
-  void ask(const Exchange& exchange, ParsedRequest& asked, const IgnoredNames& unknown) {
+  void ask(const Exchange& exchange, ParsedRequest& asked) {
     // Redirect only if this node is a follower when the request arrives. If it is the leader and
     // loses leadership later, forward the request, because a client that chose the leader may not
     // expect a redirect.
@@ -129,13 +119,11 @@ class Handler {
     const bool has_key = change != nullptr && !change->key.empty();
     if (has_key) change->user = ticket::user_number(exchange.principal().user_name());
     const Reply reply = exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked));
-    std::string ignored = log_.report(unknown);
-    if (change != nullptr && asked.shape == Shape::kNumber && !redirects && ignored.empty()) {
+    if (change != nullptr && asked.shape == Shape::kNumber && !redirects) {
       return has_key ? ask_for_number<true>(std::move(*change), reply)
                      : ask_for_number<false>(std::move(*change), reply);
     }
-    Answerer done{reply, asked.shape, redirect_status(exchange.request().method, mode_), has_key,
-                  std::move(ignored)};
+    Answerer done{reply, asked.shape, redirect_status(exchange.request().method, mode_), has_key};
     std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, std::move(done)); },
                asked.what);
   }
@@ -155,7 +143,6 @@ class Handler {
   ticket::Api& service_;
   const RedirectMode mode_;
   const bool is_forbidden_;
-  IgnoredLog log_;
 };
 
 }  // namespace

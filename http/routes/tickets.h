@@ -26,8 +26,6 @@ struct TicketRoute {
 
 namespace ticket_parameters {
 
-inline constexpr std::string_view kAll[] = {"count",   "highest", "consistency", "at_least", "key",
-                                            "numbers", "prefix",  "after",       "limit"};
 inline constexpr std::string_view kHeaders[] = {"Idempotency-Key"};
 inline constexpr std::string_view kOfTake[] = {"count", "highest"};
 inline constexpr std::string_view kOfRead[] = {"consistency", "at_least"};
@@ -35,13 +33,13 @@ inline constexpr std::string_view kOfLookup[] = {"key", "consistency", "numbers"
 inline constexpr std::string_view kOfList[] = {"prefix", "after", "limit", "consistency"};
 
 /// Clients of other ticket servers send any body, so a take does not read it.
-inline constexpr Signature kTake{.names = kOfTake, .related = kAll, .headers = kHeaders};
-inline constexpr Signature kAdvance{.related = kAll, .headers = kHeaders};
-inline constexpr Signature kDelete{.related = kAll};
-inline constexpr Signature kRead{.names = kOfRead, .related = kAll};
+inline constexpr Signature kTake{.names = kOfTake, .headers = kHeaders, .is_strict = true};
+inline constexpr Signature kAdvance{.headers = kHeaders, .is_strict = true};
+inline constexpr Signature kDelete{.is_strict = true};
+inline constexpr Signature kRead{.names = kOfRead, .is_strict = true};
 inline constexpr Signature kLookup{
-    .names = kOfLookup, .related = kAll, .repeatable = "key", .reads_body = true};
-inline constexpr Signature kList{.names = kOfList, .related = kAll};
+    .names = kOfLookup, .repeatable = "key", .reads_body = true, .is_strict = true};
+inline constexpr Signature kList{.names = kOfList, .is_strict = true};
 
 }  // namespace ticket_parameters
 

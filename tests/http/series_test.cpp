@@ -35,7 +35,8 @@ TEST_CASE("a parameter may be in the query, in a form or in a JSON object") {
 }
 
 TEST_CASE("no parameter is ignored") {
-  const std::string unknown = "400 unknown parameter 'perod': this request takes period, max\n";
+  const std::string unknown =
+      "400 unknown parameter 'perod': this request takes period, max. Correct or remove it\n";
   CHECK(period_in("/?perod=26") == unknown);
   CHECK(period_in("/", "perod") == unknown);
   CHECK(period_in("/", R"({"perod": null})") == unknown);

@@ -26,7 +26,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a connection stays open for the next request")
   auto client = connect();
   client->send(kPost);
   REQUIRE(client->wait_for("\r\n\r\n1"));
-  client->send("POST /?query HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\nabc");
+  client->send("POST /?highest= HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\nabc");
   REQUIRE(client->wait_for("\r\n\r\n2"));
   CHECK(client->received.find("Connection:") == std::string::npos);
   CHECK(server->connections() == 1);
@@ -61,9 +61,9 @@ TEST_CASE_FIXTURE(ServerFixture, "a follower redirects with the configured statu
     service.leader = services::LeaderThere{{"", {{"http", "10.0.0.1:8080"}}}};
     start({.redirect = mode});
     const std::string answer =
-        exchange("POST /?a=b HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+        exchange("POST /?count=2 HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
     CHECK(answer.starts_with("HTTP/1.1 " + line + "\r\n"));
-    CHECK(answer.find("\r\nLocation: http://10.0.0.1:8080/?a=b\r\n") != std::string::npos);
+    CHECK(answer.find("\r\nLocation: http://10.0.0.1:8080/?count=2\r\n") != std::string::npos);
     CHECK(answer.find("\r\nCache-Control: no-store\r\n") != std::string::npos);
     CHECK(answer.ends_with("\r\nContent-Length: 0\r\n\r\n"));
   }

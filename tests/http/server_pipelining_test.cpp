@@ -71,13 +71,14 @@ TEST_CASE_FIXTURE(ServerFixture, "several pipelined requests can wait for an ele
   service.hold_leader = true;
   start({.redirect = RedirectMode::k307});
   auto client = connect();
-  client->send("POST /?1 HTTP/1.1\r\nHost: h\r\n\r\nPOST /?2 HTTP/1.1\r\nHost: h\r\n\r\n");
+  client->send(
+      "POST /?count=1 HTTP/1.1\r\nHost: h\r\n\r\nPOST /?count=2 HTTP/1.1\r\nHost: h\r\n\r\n");
   REQUIRE(until([&] { return service.leader_waiting.size() == 2; }));
   for (auto& done : std::exchange(service.leader_waiting, {})) {
     done(services::LeaderThere{{"", {{"http", "l:1"}}}});
   }
-  REQUIRE(client->wait_for("Location: http://l:1/?2\r\n"));
-  CHECK(client->received.find("/?1") < client->received.find("/?2"));
+  REQUIRE(client->wait_for("Location: http://l:1/?count=2\r\n"));
+  CHECK(client->received.find("/?count=1") < client->received.find("/?count=2"));
 }
 
 TEST_CASE_FIXTURE(ServerFixture,

@@ -114,8 +114,8 @@ TEST_CASE_FIXTURE(Robustness, "an absolute target is reduced to its path") {
 TEST_CASE_FIXTURE(Robustness,
                   "a redirect does not include the host from an absolute request target") {
   service.leader = services::LeaderThere{{"", {{"http", "leader:1"}}}};
-  CHECK(header(exchange(last_request("POST http://other:1/?a=b")), "Location") ==
-        "http://leader:1/?a=b");
+  CHECK(header(exchange(last_request("POST http://other:1/?count=2")), "Location") ==
+        "http://leader:1/?count=2");
 }
 
 TEST_CASE_FIXTURE(Robustness, "only OPTIONS accepts the target *") {

@@ -245,7 +245,7 @@ TEST_CASE_FIXTURE(Routes, "a follower's redirect keeps the path and the query") 
   start({.redirect_sequences = RedirectMode::k301, .allow_delete = true});
   for (const Sample& sample : kSamples) {
     CAPTURE(sample.request);
-    const std::string query = sample.request.find('?') == std::string::npos ? "?x=%20" : "&x=%20";
+    const std::string query = sample.request.find('?') == std::string::npos ? "?&" : "&key=%20";
     const std::string answer = ask(sample.request + query, "", sample.body);
     CHECK(status_of(answer) == sample.redirect);
     CHECK(header(answer, "Location") ==

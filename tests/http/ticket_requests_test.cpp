@@ -94,7 +94,7 @@ constexpr Method kDelete = Method::kDelete;
 
 TEST_CASE("a ticket is taken from the unnamed or from a named sequence") {
   CHECK(parsed(kPost, "/") == "take '' 1 as number");
-  CHECK(parsed(kPost, "/?other=%zz&x") == "take '' 1 as number");
+  CHECK(parsed(kPost, "/?&") == "take '' 1 as number");
   CHECK(parsed(kPost, "/seq/a+b%2Fc%20") == "take 'a+b/c ' 1 as number");
   CHECK(parsed(kPost, "/seq/a", {.json = true}) == "take 'a' 1 as json");
   CHECK(parsed(kPost, "/seq/%00") == std::string("take '\0' 1 as number", 20));
@@ -103,12 +103,27 @@ TEST_CASE("a ticket is taken from the unnamed or from a named sequence") {
 TEST_CASE("the answer is a range if, and only if, a count is given") {
   CHECK(parsed(kPost, "/?count=1") == "take '' 1 as range");
   CHECK(parsed(kPost, "/seq/a?count=1000000") == "take 'a' 1000000 as range");
-  CHECK(parsed(kPost, "/?x&c%6Funt=%35&") == "take '' 5 as range");
+  CHECK(parsed(kPost, "/?&c%6Funt=%35&") == "take '' 5 as range");
   CHECK(parsed(kPost, "/?count=5", {.json = true}) == "take '' 5 as json");
   for (const char* count : {"", "=", "=0", "=1000001", "=-1", "=+1", "=1.5", "=abc", "=%ff", "=%",
                             "=99999999999999999999", "=1&count=1", "=1&%63ount=2"}) {
     check_bad(kPost, std::string("/?count") + count, "count");
   }
+}
+
+TEST_CASE("every request for sequences is refused if its query has an unknown name") {
+  for (const TicketRoute& route : kTicketRoutes) {
+    const std::string path(route.path == "/seq/{key}" ? "/seq/a" : route.path);
+    for (const char* query : {"?higest=500", "?higest", "?&h%69gest=%zz"}) {
+      check_bad(route.method, path + query, "unknown parameter 'higest'",
+                {.body = route.method == kPut ? "7" : ""});
+    }
+  }
+  check_bad(Method::kHead, "/seq/a?t=1", "unknown parameter 't'");
+  check_bad(kPost, "/seq/", "unknown parameter 'keys'", {.body = "key=a&keys=b"});
+  CHECK(parsed(kPost, "/seq/a?count=2&higest=500") ==
+        "400 unknown parameter 'higest': this request takes count, highest. "
+        "Correct or remove it\n");
 }
 
 /// Returns a multipart form in which each of the fields has the value 10.
@@ -202,7 +217,7 @@ TEST_CASE("PUT moves a sequence to the number in the body") {
   CHECK(parsed(kPut, "/", {.body = "0"}) == "advance '' 0 as number");
   CHECK(parsed(kPut, "/seq/a", {.body = " \t\r\n18446744073709551615\v\f\n"}) ==
         "advance 'a' 18446744073709551615 as number");
-  CHECK(parsed(kPut, "/seq/a?other=x", {.body = "7", .json = true}) == "advance 'a' 7 as number");
+  CHECK(parsed(kPut, "/seq/a", {.body = "7", .json = true}) == "advance 'a' 7 as number");
   check_bad(kPut, "/", "empty");
   check_bad(kPut, "/", "empty", {.body = " \n"});
   check_bad(kPut, "/", "too large", {.body = "18446744073709551616"});
@@ -248,7 +263,7 @@ TEST_CASE("a lookup takes its sequence names from the query or a form, and drops
 }
 
 TEST_CASE("a lookup without keys, or with malformed ones, is refused") {
-  for (const char* target : {"/seq/", "/seq/?", "/seq/?&", "/seq/?keys=a"}) {
+  for (const char* target : {"/seq/", "/seq/?", "/seq/?&"}) {
     CHECK(parsed(kGet, target) == "400 Cannot query an empty list of sequences");
     CHECK(parsed(kPost, target) == "400 Cannot query an empty list of sequences");
   }

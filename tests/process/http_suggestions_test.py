@@ -103,7 +103,7 @@ class Suggestions(ProcessTest):
             self.assertRegex(self.assert_done(line), "\u00fc.*\n\\Z")
 
     def test_a_count_in_the_body_moves_to_the_query(self):
-        for line in ("POST /seq/a", "POST /seq/a?other=1"):
+        for line in ("POST /seq/a", "POST /seq/a?highest="):
             addition = self.suggestion(r"add (\S+)VALUE to the URL", line, "count=3")
             self.assertRegex(self.assert_done(f"{line}{addition}3"), r"\A\d+-\d+\Z")
 

@@ -42,9 +42,10 @@ class ThreeNodes(ProcessTest):
         self.assertEqual("text/plain", first.headers["content-type"].partition(";")[0])
         self.assertEqual(int(first.body) + 1, int(curl("-X", "POST", leader.url).body))
 
-    def test_the_body_and_the_query_of_a_ticket_request_are_ignored(self):
+    def test_a_ticket_request_may_have_any_body_but_no_unknown_name_in_its_query(self):
         leader, _ = self.leader_and_follower()
-        self.assertEqual(200, curl("-d", "some=form", leader.url + "?a=b").status)
+        self.assertEqual(200, curl("-d", "some=form", leader.url).status)
+        self.assertEqual(400, curl("-d", "some=form", leader.url + "?a=b").status)
 
     def test_every_response_has_date_and_server_headers(self):
         for node in self.both():
@@ -101,8 +102,8 @@ class ThreeNodes(ProcessTest):
 
     def test_a_redirect_keeps_path_and_query(self):
         leader, follower = self.leader_and_follower(1)
-        response = curl("-X", "POST", follower.url + "?a=b%20c&d=/e")
-        self.assert_redirect(301, response, leader.url + "?a=b%20c&d=/e")
+        response = curl("-X", "POST", follower.url + "?c%6Funt=%32&highest=")
+        self.assert_redirect(301, response, leader.url + "?c%6Funt=%32&highest=")
 
     def test_a_follower_redirects_with_307_if_configured(self):
         leader, follower = self.leader_and_follower(2)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Every route obeys or refuses each of its parameters, however it is sent. The routes and their
-parameters come from /openapi.json. Sequences name the unknown ones that they ignore."""
+parameters come from /openapi.json."""
 
 import gzip
 import json
@@ -140,10 +140,11 @@ class EveryRoute(ProcessTest):
                     self.expect_refusal(route, name, body=filled(template, name).encode())
         self.assert_none_dropped()
 
-    def test_locks_and_series_refuse_an_unknown_parameter(self):
+    def test_sequences_locks_and_series_refuse_an_unknown_parameter(self):
         for route in self.routes:
-            if re.match("/lock|/series", route.path):
+            if re.match("/$|/seq|/lock|/series", route.path):
                 self.expect_refusal(route, "ttl", query="ttl=600")
+            if re.match("/lock|/series|/seq/$", route.path):
                 for body in (b"ttl=600", b'{"ttl":600}', b'{"ttl":null}'):
                     self.expect_refusal(route, "ttl", body=body)
         self.assert_none_dropped()
@@ -177,7 +178,7 @@ class EveryRoute(ProcessTest):
 
 class Parameters(ProcessTest):
     def setUp(self):
-        self.node = self.new_cluster(1, "--log-format", "json", "--web-pages", "http://app")[1]
+        self.node = self.new_cluster(1)[1]
         self.connection = self.enterContext(Connection(self.node.http_endpoint))
 
     def ask(self, line, body="", headers=()):
@@ -217,30 +218,15 @@ class Parameters(ProcessTest):
                    for body in bodies for headers in TYPES]
         self.assertEqual([str(each) for each in range(len(bodies) * len(TYPES))], numbers)
 
-    def test_a_response_names_the_ignored_parameters(self):
-        for status, names, line, body in (
-                (200, None, "POST /lock/a", '{"owner":"a","number":null,"text":null}'),
-                (200, "t", "POST /seq/b?t=600&t=1", ""),
-                (200, "n", "POST /?n=5", ""),
-                (200, None, "POST /seq/a?%63ount=2&highest=", "my=data"),
-                (409, "force", "PUT /seq/a?force=1", "0"),
-                (200, "keys", "POST /seq/", "key=a&keys=b"),
-                (200, "%0D%0Ax, " + "n" * 32, "GET /seq/a?%0D%0Ax:y&" + "n" * 999, ""),
-                (200, ", ".join("abcdefgh"), "GET /seq?" + "&".join("abcdefghij"), "")):
-            response = self.ask(line, body, ["Origin: http://app"])
-            ignored = response.headers.get("ticketd-ignored")
-            self.assertEqual((status, names), (response.status, ignored), line + body)
-            self.assertIn("Ticketd-Ignored", response.headers["access-control-expose-headers"])
+    def test_a_misspelled_highest_takes_no_number(self):
+        response = self.ask("POST /seq/a?higest=500")
+        self.assertEqual(400, response.status)
+        self.assertIn("unknown parameter 'higest'", response.text)
+        self.assertEqual("-1", self.ask("GET /seq/a").text)
 
-    def test_the_log_names_ignored_parameters_once_for_each_route(self):
-        for line in ("POST /seq/a?%1B=secret", "GET /seq/a?token=secret") * 3:
-            self.ask(line)
-        self.connection.close()
-        self.assertEqual(0, self.node.stop())
-        events = [json.loads(line) for line in self.node.log.lines if "ignored_parameters" in line]
-        self.assertEqual([("POST /seq/{key}", "%1B"), ("GET /seq/{key}", "token")],
-                         [(event["route"], event["names"]) for event in events])
-        self.assertNotIn("secret", str(events))
+    def test_a_null_field_of_another_request_to_a_lock_is_accepted(self):
+        body = '{"owner":"a","number":null,"text":null}'
+        self.assertEqual(200, self.ask("POST /lock/a", body).status)
 
 
 if __name__ == "__main__":

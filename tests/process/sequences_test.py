@@ -266,8 +266,8 @@ class Options(ProcessTest):
         cluster = self.new_cluster(3, "--redirect", "307")
         leader, follower = cluster.leader(), cluster.followers()[0]
         for options in (["-X", "GET"], ["-X", "POST"], ["-X", "PUT", "-d", "7"]):
-            response = curl(*options, f"{follower.url}seq/a?other=2")
-            self.assertEqual((307, f"{leader.url}seq/a?other=2"),
+            response = curl(*options, f"{follower.url}seq/a")
+            self.assertEqual((307, f"{leader.url}seq/a"),
                              (response.status, response.headers.get("location")))
         self.assertEqual("0", curl("-L", "-X", "POST", f"{follower.url}seq/a").text)
 
