@@ -8,7 +8,7 @@ ticketd_library(redis
   SOURCES commands.cpp connection.cpp dispatcher.cpp inline_words.cpp lock_commands.cpp parser.cpp
           pipeline.cpp refusals.cpp reply.cpp requests.cpp server.cpp transaction.cpp watches.cpp
           calls/cluster_calls.cpp calls/lock_calls.cpp calls/series_calls.cpp calls/ticket_calls.cpp
-          counters/counter_commands.cpp counters/script_counter.cpp
+          counters/counter_commands.cpp counters/counter_guard.cpp counters/script_counter.cpp
           lua/scripts.cpp
           replies/replies_client.cpp replies/replies_cluster.cpp replies/replies_monitoring.cpp
           replies/replies_raft.cpp replies/replies_server.cpp replies/replies_ticket.cpp

@@ -66,8 +66,7 @@ void Dispatcher::dispatch(Arguments arguments, std::string_view& input) {
     refuse(*command, denied(*refusal));
     return end_if_guessing();
   }
-  if (const Status meant = check_meant_as_lock(*command, arguments); !meant)
-    return refuse(*command, meant.error().message);
+  if (client_.parting() && send_away(*command, arguments)) return;
   // Commands for counters are never redirected. After the first one, all other requests are
   // forwarded too, so that they keep their order.
   if (command->id == CommandId::kOfCounters) connection_.always_forward();
@@ -162,6 +161,7 @@ void Dispatcher::reply_at_once(const Command& command, Arguments arguments) {
       ReplyWriter writer(bytes, session_.protocol);
       const auto view = reply_cluster(arguments, server_, writer);
       const auto* asked = std::get_if<ClusterView>(&view);
+      knows_cluster_ = knows_cluster_ || asked != nullptr;
       return asked ? start(cluster_view_call(*asked)) : connection_.reply_encoded(std::move(bytes));
     }
     default:
@@ -240,15 +240,37 @@ void Dispatcher::refuse(std::string_view text) {
 }
 
 /// A client that pipelines its transaction does not see in time that its WATCH was refused.
-void Dispatcher::refuse(const Command& command, std::string_view text) {
+void Dispatcher::refuse(const Command& command, std::string_view text, metrics::Outcome outcome) {
   const auto now = client_.batch_time();
-  server_.requests(client_.transport())
-      .answered({operation_of(command), metrics::Outcome::kRefused, now}, now);
+  server_.requests(client_.transport()).answered({operation_of(command), outcome, now}, now);
   if (command.id == CommandId::kWatch && transaction_ == nullptr) {
     if (!watches_) watches_ = std::make_shared<Watches>();
     watches_->give_up();
   }
   refuse(text);
+}
+
+/// Call this while the node shuts down. Sends a cluster client to the leader, because some would
+/// otherwise keep asking this node after it is gone. Returns false if this node must serve the
+/// command, as for plain clients: they take a redirect for an error.
+bool Dispatcher::send_away(const Command& command, Arguments arguments) {
+  // The cluster client of go-redis asks for the slots on only one of its connections, so it looks
+  // like the plain client. After -READONLY both clients reconnect and repeat the command, and the
+  // cluster client reloads the slots. Neither repeats a transaction.
+  const bool is_go_redis =
+      session_.library.starts_with("go-redis") && transaction_ == nullptr && watches_ == nullptr;
+  if (command.keys == Command::Keys::kNone || !(knows_cluster_ || is_go_redis)) return false;
+  const NodeView view = server_.operations().view();
+  const Member* leader = view.leader == view.self ? nullptr : view.leading();
+  if (leader == nullptr) return false;
+  const auto address = parse_address(leader->redis);
+  if (!address) return false;
+  const KeyList keys = keys_of(command, arguments);
+  refuse(command,
+         knows_cluster_ ? moved_text(key_slot(keys.empty() ? "" : keys.front()), *address)
+                        : "READONLY this node is shutting down: connect to another one",
+         metrics::Outcome::kRedirected);
+  return true;
 }
 
 // --- MULTI and EXEC ------------------------------------------------------------------------------

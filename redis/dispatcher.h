@@ -28,8 +28,9 @@ class Dispatcher final : public Clients {
 
   /// `input` is the unparsed data that follows the command (see Connection::add()).
   void dispatch(Arguments arguments, std::string_view& input);
-  /// Replies with an error, and counts the command as refused.
-  void refuse(const Command& command, std::string_view text);
+  /// Replies with an error, and counts the command with this outcome.
+  void refuse(const Command& command, std::string_view text,
+              metrics::Outcome outcome = metrics::Outcome::kRefused);
 
   const Session& session() const { return session_; }
   access::Principal& principal() { return principal_; }
@@ -48,6 +49,7 @@ class Dispatcher final : public Clients {
   void end_if_guessing();
 
   void refuse(std::string_view text);
+  bool send_away(const Command& command, Arguments arguments);
 
   bool is_queued(const Command& command) const;
   void queue(const Command& command, Arguments arguments);
@@ -61,6 +63,8 @@ class Dispatcher final : public Clients {
   access::Principal principal_;
   Session session_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
+  /// True once the client has asked which node has which slots. Such a client follows redirects.
+  bool knows_cluster_ = false;
   /// The open transaction, between MULTI and EXEC. Otherwise null.
   std::shared_ptr<Transaction> transaction_;
   /// Null unless a WATCH is in effect. Pending lock commands share it.

@@ -87,6 +87,9 @@ Result<bool> put_locks(Arguments pairs, const SetOptions& options, lock::Draft& 
     if (options.only == (owner ? SetOptions::Only::kIfFree : SetOptions::Only::kIfHeld)) {
       return false;
     }
+    if (owner == nullptr && options.only == SetOptions::Only::kAlways) {
+      if (auto meant = check_meant_as_lock(pairs[i], pairs[i + 1]); !meant) return meant.error();
+    }
     if (owner != nullptr && *owner != pairs[i + 1]) {
       return Error{error_text(
           Verdict::kLockHeld,
@@ -148,7 +151,8 @@ Result<Value> part_of_token(Arguments arguments, lock::Draft& draft) {
   return Value(owner->substr(begin, std::max(begin, offset(*last) + 1) - begin));
 }
 
-/// GETSET, the only command that replaces the token of a holder.
+/// GETSET, the only command that replaces the token of a holder. Any number may take a free lock:
+/// cronlock and others take over with a timestamp, and the old lock may have just expired.
 Result<Value> take_over_lock(std::string_view name, std::string_view token, lock::Draft& draft) {
   if (auto checked = check_token(token); !checked) return checked.error();
   Value before = token_of(name, draft);

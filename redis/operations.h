@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "services/answer.h"
@@ -75,6 +76,9 @@ class Operations {
   virtual ~Operations() = default;
 
   virtual NodeView view() = 0;
+  /// Returns true if this node has the sequence in memory. Never waits for the disk, so a sequence
+  /// may exist although the result is false.
+  virtual bool has_cached_sequence(std::string_view name) = 0;
   /// Calls `done` with the leader as soon as one is known, or with NoLeader after about an election
   /// timeout.
   virtual void find_leader(std::function<void(services::Leader)> done) = 0;

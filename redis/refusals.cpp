@@ -36,7 +36,9 @@ Verdict verdict_in(std::string_view reply) {
 void count_if_refusal(std::string_view reply, metrics::Requests& requests, std::uint32_t times) {
   if (!reply.starts_with('-')) return;
   // Clients follow a redirect or send the script, and then their request succeeds.
-  if (reply.starts_with("-MOVED ") || reply.starts_with("-NOSCRIPT ")) return;
+  for (const std::string_view code : {"-MOVED ", "-READONLY ", "-NOSCRIPT "}) {
+    if (reply.starts_with(code)) return;
+  }
   requests.refused(name_of(verdict_in(reply)), times);
 }
 

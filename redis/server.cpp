@@ -30,6 +30,9 @@ void Server::start(ticket::Api& service, Operations& operations, Transact transa
   ENSURE(service_ == nullptr);
   started_ = std::chrono::steady_clock::now();
   service_ = &service;
+  if (const CounterKeys& counters = options_.counters; !counters.empty()) {
+    service_ = &counter_guard_.emplace(service, operations, transact, counters.allow_delete());
+  }
   operations_ = &operations;
   transact_ = std::move(transact);
   series_ = std::move(series);

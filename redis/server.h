@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "net/serve/server.h"
+#include "redis/counters/counter_guard.h"
 #include "redis/lua/scripts.h"
 #include "redis/operations.h"
 #include "redis/options.h"
@@ -32,8 +34,7 @@ struct SeriesApi {
 /// Serves Redis clients on one port. Owns their connections. Use only on the event loop's thread.
 class Server final : public serve::Server {
  public:
-  /// Calls lock::Locks::transact().
-  using Transact = std::function<void(std::function<bool(lock::Draft&)>, lock::Done)>;
+  using Transact = CounterGuard::Transact;
 
   /// Starts to listen (see serve::Server::listen()).
   static Result<std::unique_ptr<Server>> open(asio::io_context& loop, Options options);
@@ -73,7 +74,9 @@ class Server final : public serve::Server {
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point started_;
+  /// Points to counter_guard_ if there are counters.
   ticket::Api* service_ = nullptr;
+  std::optional<CounterGuard> counter_guard_;
   Operations* operations_ = nullptr;
   Transact transact_;
   SeriesApi series_;

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/text/hex.h"
+#include "services/ticket/records.h"
 
 namespace ticketd::server {
 
@@ -142,6 +143,11 @@ redis::NodeView RedisOperations::view() {
   }
   view.stats = statistics(replica_, status);
   return view;
+}
+
+bool RedisOperations::has_cached_sequence(std::string_view name) {
+  const std::string key = ticket::sequence_key(name);
+  return replica_.state().is_cached(key) && replica_.state().find(key);
 }
 
 void RedisOperations::add_voter(redis::MemberChange call, Done done) {

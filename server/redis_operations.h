@@ -15,6 +15,7 @@ class RedisOperations final : public redis::Operations {
   explicit RedisOperations(replica::Replica& replica) : replica_(replica) {}
 
   redis::NodeView view() override;
+  bool has_cached_sequence(std::string_view name) override;
   void find_leader(std::function<void(services::Leader)> done) override {
     replica_.find_leader(std::move(done));
   }

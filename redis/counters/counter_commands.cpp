@@ -163,12 +163,11 @@ Result<const Command*> command_for_keys(const Command& command, Arguments argume
   return row;
 }
 
-Status check_meant_as_lock(const Command& command, Arguments arguments) {
-  if (command.id != CommandId::kSet || arguments.size() > 3 || !parse_integer(arguments[2]))
-    return {};
-  return Error{"ERR " + shown_key(arguments[1]) +
+Status check_meant_as_lock(std::string_view name, std::string_view owner) {
+  if (!parse_integer(owner)) return {};
+  return Error{"ERR " + shown_key(name) +
                " is not a counter: add it to --redis-counters on all nodes. To take a lock whose "
-               "owner is a number, add NX"};
+               "owner is a number, use SET with NX"};
 }
 
 Value counter_value(Shape shape, std::span<const ticket::Answer> answers) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <span>
+#include <string_view>
 
 #include "base/result.h"
 #include "redis/commands.h"
@@ -19,10 +20,10 @@ ParseCommand increment;  // INCR KEY, INCRBY KEY n
 Result<const Command*> command_for_keys(const Command& command, Arguments arguments,
                                         const CounterKeys& counters);
 
-/// Fails for a SET of a lock to a number without options, which is meant for a counter that
-/// --redis-counters lacks. That counter would later begin at 1. Pass the result of
-/// command_for_keys(). On error, the message is the complete error reply.
-Status check_meant_as_lock(const Command& command, Arguments arguments);
+/// Call this before a command without NX takes a free lock. Fails if the owner is a number: such a
+/// command is meant for a counter that --redis-counters lacks, and that counter would later begin
+/// at 1. On error, the message is the complete error reply.
+Status check_meant_as_lock(std::string_view name, std::string_view owner);
 
 /// Returns the result of a command with one answer for each key. All of them must be ticket::Done.
 Value counter_value(Shape shape, std::span<const ticket::Answer> answers);

@@ -73,6 +73,8 @@ std::string node_name(std::uint64_t cluster_id, MemberId member);
 /// Returns HOST:PORT as Redis clients expect it: they split at the last colon, so an IPv6 address
 /// has no brackets.
 std::string redirect_address(const Address& address);
+/// Returns the error that redirects a client.
+std::string moved_text(std::uint16_t slot, const Address& address);
 /// Returns the Redis Cluster slot of a key, which is based on the key's CRC16. If the key has a
 /// non-empty hash tag ("{...}"), only the tag is hashed.
 std::uint16_t key_slot(std::string_view key);

@@ -153,6 +153,10 @@ std::string redirect_address(const Address& address) {
   return address.host + ":" + std::to_string(address.port);
 }
 
+std::string moved_text(std::uint16_t slot, const Address& address) {
+  return "MOVED " + std::to_string(slot) + " " + redirect_address(address);
+}
+
 std::uint16_t key_slot(std::string_view key) {
   const std::size_t open = key.find('{');
   if (open != std::string_view::npos) {

@@ -1,6 +1,7 @@
 #include <variant>
 
 #include "redis/counters/counter_commands.h"
+#include "redis/counters/counter_guard.h"
 #include "redis/replies/replies.h"
 
 namespace ticketd::redis {
@@ -34,7 +35,8 @@ void reply_run(Shape shape, ticket::Done done, std::uint32_t times, ReplyWriter&
 }
 
 std::string error_text(const services::Refusal& refusal) {
-  const Verdict verdict = verdict_of(refusal);
+  const bool is_locked = refusal.message.starts_with(CounterGuard::kRefusal);
+  const Verdict verdict = is_locked ? Verdict::kLockHeld : verdict_of(refusal);
   if (verdict == Verdict::kNoLeader) return std::string(kNoLeader);
   const bool is_set = verdict == Verdict::kSequenceAhead;
   return error_text(verdict,
@@ -83,7 +85,7 @@ void reply_elsewhere(const services::Leader& leader, std::uint16_t slot, ReplyWr
   if (!address) {
     return reply.error("CLUSTERDOWN The Raft leader runs without --redis-port");
   }
-  reply.error("MOVED " + std::to_string(slot) + " " + redirect_address(*address));
+  reply.error(moved_text(slot, *address));
 }
 
 }  // namespace ticketd::redis

@@ -275,7 +275,7 @@ class DocumentedLimits(ProcessTest):
         names = [f"{number:04}" for number in range(most + usual)]
         self.assertIsNone(clients[0].refusal([
             *CREATE_SERIES,
-            *spread("MSET", [name for name in names for _ in ("key", "token")]),
+            *spread("MSET", [word for name in names for word in (name, "me")]),
             *(("TICKET", name) for name in names),
             *(("SERIES.CREATE", name) for name in names),
             *(("SERIES.TAKE", "periodic", name, "PERIOD", name) for name in names),

@@ -22,6 +22,23 @@ class Forwarding(ProcessTest):
             self.assertEqual(["OK", "QUEUED", "QUEUED", [1, 0]],
                              [connection.reply() for _ in range(4)])
 
+    def test_a_stopping_leader_redirects_a_cluster_client_and_forwards_for_a_plain_one(self):
+        cluster = self.new_cluster(3, "--redis-forward", redis=True)
+        leader = cluster.leader()
+        aware, plain = (self.enterContext(Connection((leader.host, leader.redis_port)))
+                        for _ in range(2))
+        aware.ask("CLUSTER", "SLOTS")
+        self.assertEqual(0, plain.ask("TICKET", "plain"))
+        leader.terminate()
+
+        def redirect():
+            reply = aware.ask("TICKET", "a")
+            return None if isinstance(reply, int) else str(reply)
+        moved = wait_until(redirect, "a redirect")
+        self.assertEqual(1, plain.ask("TICKET", "plain"))
+        self.assertEqual(0, leader.wait_exit())
+        self.assertRegex(moved, f"^MOVED 15495 .*:{cluster.leader().redis_port}$")
+
     def test_pipelines_at_all_nodes_keep_their_order_while_leadership_moves(self):
         cluster = self.new_cluster(3, "--redis-forward", redis=True)
         replies = {node.id: [] for node in cluster.running}

@@ -23,11 +23,9 @@ from support.redis_client import Connection, ReplyError, request
 
 NO_REDIS = None if shutil.which("redis-server") else absent("redis-server")
 # The errors that ticketd may give although Redis has a result.
-# A transaction gets this error before its last reply.
-MEANT_AS_COUNTER = "a lock whose owner is a number"
 DIFFERENCES = re.compile("|".join((
     "held with a different token", "SET must move a counter forward", "a counter only grows",
-    MEANT_AS_COUNTER,
+    "a lock whose owner is a number",
     "only one command on one counter", "may only SET it", "both locks and counters",
     "is not available in scripts", "cannot list a library", "ticketd has no hashes",
     "types of RESP3", "out of range", "control character", "must be a single line",
@@ -112,8 +110,7 @@ class BothServers(ProcessTest):
             return None if "too many new scripts" in str(replies[-1]) else replies
         replies = wait_until(ask_until_compiled, "room for a new script")
         failed = isinstance(replies[-1], ReplyError)
-        is_known_difference = failed and (DIFFERENCES.search(str(replies[-1]))
-                                          or MEANT_AS_COUNTER in str(replies))
+        is_known_difference = failed and DIFFERENCES.search(str(replies[-1]))
         # Redis may run such a script for minutes, or return a table that contains itself.
         skips_redis = is_known_difference and commands[0][0] == "EVAL"
         expected = replies if skips_redis else ask(client.redis, commands)

@@ -81,15 +81,38 @@ class SharedCluster(CounterTest):
                       ("INCR n:big", str(2**63).encode()),
                       (["EVAL", INCREMENT, 1, "n:big"], "largest integer"))
 
-    def test_a_bare_set_to_a_number_is_refused_unless_the_key_is_a_counter(self):
+    def test_a_number_without_nx_takes_no_lock(self):
         self.converse(self.connect(self.cluster.followers()[0]),
-                      ("SET unlisted 20417", "add it to --redis-counters"), ("MULTI", "OK"),
-                      ("SET unlisted 20417", "not a counter"), ("EXEC", "EXECABORT"),
+                      ("SET unlisted 20417", "add it to --redis-counters"),
+                      ("SET unlisted 20417 EX 60", "not a counter"), ("MULTI", "OK"),
+                      ("SETEX unlisted 60 20417", "QUEUED"), ("EXEC", "not a counter"),
                       ("EXISTS unlisted", 0), ("SET unlisted 17 NX", "OK"),
-                      ("SETNX deadline 17", 1), ("SET short 5 EX 60", "OK"), ("SET its ann", "OK"))
+                      ("SET unlisted 17 EX 60", "OK"), ("SET its ann", "OK"))
 
 
 class OwnCluster(CounterTest):
+    def test_a_counter_that_is_listed_late_waits_for_its_number(self):
+        cluster = self.new_cluster()
+        unlisted = cluster.add(1, redis=True).start()
+        listed = cluster.add(2, *COUNTERS, redis=True)
+        listed.join(unlisted)
+        old, new = self.connect(unlisted), self.connect(listed)
+        for key in ("invoices", *(f"n:{i}" for i in range(10))):
+            self.converse(old, (f"SETNX {key} 41872", 1))
+            self.converse(new, (f"INCR {key}", "`ticketd import`"), (f"EXISTS {key}", 0))
+
+        numbers = cluster.directory / "numbers.tsv"
+        numbers.write_text("invoices\t41872\n")
+        self.assert_exit(0, listed.ticketd("import", numbers))
+        self.assert_exit(0, listed.ticketd("unlock", "n:0"))
+        self.converse(new, ("INCR invoices", 41873), ("INCR n:0", 1))
+
+        self.assertEqual(0, unlisted.stop())
+        unlisted.rejoin(*COUNTERS)
+        restarted = self.connect(unlisted)
+        wait_until(lambda: "[lock-held]" in str(restarted.ask("INCR", "n:1")), "the refusal")
+        self.converse(restarted, ("EXISTS n:1", 0), ("INCR invoices", 41874))
+
     def test_the_check_warns_of_different_lists_but_not_of_a_different_order(self):
         cluster = self.new_cluster()
         first = cluster.add(1, *COUNTERS, redis=True).start()

@@ -9,6 +9,7 @@ ticketd_test(redis GROUP protocol
     server_access_test.cpp
     server_cluster_test.cpp
     server_commands_test.cpp
+    server_counters_test.cpp
     server_forward_test.cpp server_limits_test.cpp
     server_locks_test.cpp
     server_monitoring_test.cpp

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "redis/commands.h"  // before kTicket, which CommandId::kTicket would otherwise shadow
 #include "redis/server.h"
 #include "tests/net/serve/client.h"
 #include "tests/services/ticket/fake_service.h"
@@ -51,6 +52,9 @@ class FakeOperations : public Operations {
     service_.find_leader(std::move(done));
   }
   NodeView view() override { return seen; }
+  bool has_cached_sequence(std::string_view name) override {
+    return has_cache && service_.sequences.contains(std::string(name));
+  }
   void add_voter(MemberChange call, Done done) override {
     added = std::move(call);
     answer(std::move(done));
@@ -66,6 +70,7 @@ class FakeOperations : public Operations {
   }
 
   NodeView seen = three_members();
+  bool has_cache = true;
   Outcome outcome;
   /// If true, calls wait until the test answers them.
   bool hold = false;

@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(
         "+OK\r\n:7001\r\n" + kFree + kFree);
   CHECK(exchange("SET a ann PX 50\r\nLOCK.NUMBER a ann\r\n") == "+OK\r\n:7001\r\n");
   CHECK(exchange("DEL a\r\nSET a ann\r\nLOCK.NUMBER a ann\r\n") == ":1\r\n+OK\r\n:7002\r\n");
-  CHECK(exchange("EVAL \"redis.call('set', 'b', 1) redis.call('lock.number', 'b', 1)\" 0\r\n")
+  CHECK(exchange("EVAL \"redis.call('set', 'b', 'x') redis.call('lock.number', 'b', 'x')\" 0\r\n")
             .starts_with("-ERR the lock gets its number when the script ends"));
 }
 
