@@ -19,7 +19,7 @@ from support import isolation, suggested_commands
 from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import curl, ticket
-from support.node import VOTER, ticketd
+from support.node import VOTER, shared_key, ticketd
 from support.redis_client import redis_cli
 from support.suggested_commands import follow, follow_to_start, follows
 
@@ -41,7 +41,7 @@ NOT_FOLLOWED = {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
         "commands_restore": "restore", "format_upgrades": "keep", "number_list": "list",
         "principal": "import, series continue", "commands_drop_verify": "recover",
-        "commands_keep": "join, recover", "keep": "keep"},
+        "commands_keep": "join, recover", "keep": "keep", "option_sources": "found"},
     "backup_test.py repeats the restore": {
         "commands_drop_verify": "restore", "lmdb_disk": "restore"},
     "durability_test.py runs it after a power cut": {"admission": "recover"},
@@ -50,7 +50,10 @@ NOT_FOLLOWED = {
     "other_servers_test.py runs it": {"go_start_line": "join"},
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
     "founding_test.py runs it": {
-        "founding": "found", "commands_run": "found", "suggested_commands": "found"},
+        "founding": "found", "commands_run": "found", "suggested_commands": "found",
+        "callers": "recover"},
+    "redis_counters_test.py runs it": {"counter_guard": "import, unlock"},
+    "membership_test.py runs it": {"admission": "drop"},
     "returning_site_test.py runs it": {"fence_text": "backup, drop, join, keep"},
     "keep_test.py runs it": {
         "commands_keep": "backup, drop", "commands_recover": "keep", "keep_preview": "keep"},
@@ -401,7 +404,7 @@ class SuggestedCommands(ProcessTest):
     def test_tokens_and_keys_are_created(self):
         self.file.write_text("nonsense\n", encoding="utf-8")
         for words in (["token"], ["next", "--token-file", self.file],
-                      ["start", "--id", 1, "--access", self.file]):
+                      ["start", "--id", 1, *shared_key(), "--access", self.file]):
             refused = ticketd(*words, cwd=self.cluster.directory)
             self.assertIn("ann", self.assert_works(refused.err, "token", NAME="ann").out)
         message = self.refusal(self.node, "next", "--cluster-key", self.file)
