@@ -109,6 +109,26 @@ class NewerDataThanTheBackup(DisasterTest):
                          f"found in:\n +the backup .*/{newer.name}\n.*cannot be read:\n.*/cut: ")
         self.assert_continues(node)
 
+    def test_a_longer_log_does_not_hide_the_backups_of_another_cluster(self):
+        self.first.stop()
+        other = self.new_node()
+        self.assert_exit(0, self.restore(other, self.old_backup))
+        self.last["invoices"] = self.take(other.rejoin())
+        self.backup(other)
+        other.stop()
+        shutil.rmtree(other.directory)
+        self.first.rejoin()
+        for _ in range(10):  # so that its log is the longer one
+            self.last["busy"] = self.take(self.first, "busy")
+        self.backup(self.first)
+        self.first.stop()
+        shutil.rmtree(self.first.directory)
+        node = self.new_node()
+        self.assert_exit(0, self.restore(node, self.old_backup))
+        node.rejoin()
+        for name, last in self.last.items():
+            self.assertLess(last, self.take(node, name) - FORWARD, name)
+
     def test_newer_backups_are_found_next_to_the_target_of_a_link(self):
         newer = self.backup(self.first)
         self.first.stop()

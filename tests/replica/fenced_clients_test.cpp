@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "tests/replica/fence_sites.h"
+#include "tests/replica/keep_run.h"
 
 namespace ticketd::replica::testing {
 namespace {
@@ -106,7 +107,7 @@ TEST_CASE_FIXTURE(ClientsOfASite, "a wait ends even if the leader's reply arrive
   CHECK(std::get<services::Refusal>(*watcher).message.starts_with("fenced: "));
 }
 
-TEST_CASE_FIXTURE(ClientsOfASite, "a fence of the series leaves waits and sessions alone") {
+TEST_CASE_FIXTURE(ClientsOfASite, "waits and sessions outlast a series fence, but not a full one") {
   const std::uint64_t copy = recover_learner();
   world.run_for(kSecond);
   const auto& holder = take(kLearner, "holder");
@@ -120,6 +121,28 @@ TEST_CASE_FIXTURE(ClientsOfASite, "a fence of the series leaves waits and sessio
   CHECK(session.lost.empty());
   CHECK(at(kLearner).services->tree.is_serving());
   CHECK_FALSE(waiter);
+
+  meet_other_cluster(kLearner);
+  REQUIRE(stop_of(copy) == fence::Stop::kEverything);
+  CHECK(session.lost.starts_with("fenced: "));
+  CHECK_FALSE(at(kLearner).services->tree.is_serving());
+  CHECK(waiter);
+}
+
+TEST_CASE_FIXTURE(ClientsOfASite, "a second fence after `keep` ends the new sessions") {
+  const std::uint64_t copy = recover(kLearner, {.distance = 1'000});
+  REQUIRE(issue(kOld, Kind::kId));
+  restart(kLearner);
+  REQUIRE(stop_of(copy) == fence::Stop::kEverything);
+  REQUIRE(KeepRun(*this, copy, kLearner, {}).wait());
+  REQUIRE(stop_of(copy) == fence::Stop::kNothing);
+  const TreeSession& session = connect(kLearner);
+  world.run_for(kSecond);
+  REQUIRE((session.is_open && session.lost.empty()));
+
+  meet_other_cluster(kLearner);
+  REQUIRE(stop_of(copy) == fence::Stop::kEverything);
+  CHECK(session.lost.starts_with("fenced: "));
 }
 
 }  // namespace
