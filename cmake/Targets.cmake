@@ -72,10 +72,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mb GREATER plenty_mb)
 endif()
 
 # The release build has three levels of optimization. Optimizing the code of the tests themselves
-# would take far longer than running it.
+# would take far longer than running it. Line numbers would take another tenth.
 set(ticketd_hot_options "")
 set(ticketd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
-set(ticketd_test_options $<$<CONFIG:RelWithDebInfo>:-Og>)
+set(ticketd_test_options $<$<CONFIG:RelWithDebInfo>:-Og> $<$<CONFIG:RelWithDebInfo>:-g0>)
 
 # Each level gets precompiled headers, except with ccache, because clones could not share them.
 # A build without unity files has none either, so that it shows missing includes.

@@ -1,5 +1,5 @@
 # The simulator. Everything except main() is a library, so that tests can link it.
-ticketd_library(sim
+ticketd_library(sim COLD
   SOURCES checks/availability_checks.cpp checks/convergence_checks.cpp checks/election_checks.cpp
           checks/liveness_checks.cpp checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp
           checks/recovery_check.cpp checks/reference_log.cpp checks/refusal_checks.cpp
@@ -28,7 +28,7 @@ ticketd_library(sim
   LINKS models replica net store ticket tree lock series services raft base
         CLI11::CLI11 spdlog::spdlog)
 # One model for each service. tests/services uses them too.
-ticketd_library(models
+ticketd_library(models COLD
   SOURCES lock/lock_model.cpp series/number_texts.cpp series/one_series_batches.cpp
           series/one_series_closings.cpp series/one_series_replacements.cpp
           series/one_series_definitions.cpp
