@@ -57,7 +57,8 @@ void Session::on_frame(Frame frame) {
         return on_broken("the member has stepped down to an older protocol version by mistake");
       }
       const Status allowed = core_->security().check_first_frame(connection_->channel(), frame);
-      if (!allowed && hello != nullptr) {
+      const auto* probe = std::get_if<Probe>(&frame);
+      if (!allowed && (hello != nullptr || (probe != nullptr && probe->prober))) {
         core_->note_mismatch(machine_ + " (" + allowed.error().message + ")");
       }
       if (!allowed) return refuse_unauthenticated(allowed.error().message, allowed.error().message);
@@ -193,6 +194,7 @@ void Session::take(Probe probe) {
     address = as_seen_from_here(address, machine());
     if (!core_->security().is_member(connection_->channel(), address)) probe.prober.reset();
   }
+  if (probe.prober && !core_->knows_itself()) core_->options().on_early_probe(*probe.prober);
   if (std::optional<Probed> answer = core_->probed(probe)) {
     if (connection_->version() < kProtocolVersion) mark_as_this_release(*answer);
     connection_->send(*answer, kUnreadBytesMax);

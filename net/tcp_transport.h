@@ -44,6 +44,8 @@ struct TcpOptions {
   Resolve resolve = resolve_on_thread;
   /// Called with the greeting of each member that is refused because the node is still starting.
   std::function<void(const Hello&)> on_early_hello = [](const Hello&) {};
+  /// Likewise for a member of another cluster that probes this address.
+  std::function<void(const Prober&)> on_early_probe = [](const Prober&) {};
   /// A caller whose keys or TLS settings differ may be a member too. Called with its address and
   /// the reason for refusing it, until start().
   std::function<void(const std::string&)> on_early_mismatch = [](const std::string&) {};

@@ -61,6 +61,7 @@ Result<raft::Addresses> NodeProcess::listen() {
   peer_options.security = peer_security_.now();
   peer_options.rights_of = peer_permissions(permissions_.guard());
   peer_options.on_early_hello = std::bind_front(&replica::Callers::greeted, &disk_.callers());
+  peer_options.on_early_probe = std::bind_front(&replica::Callers::probed, &disk_.callers());
   peer_options.on_early_mismatch = std::bind_front(&replica::Callers::mismatched, &disk_.callers());
   auto transport = net::TcpTransport::open(context_, peer_options);
   if (!transport) return transport.error();

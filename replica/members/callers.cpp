@@ -17,12 +17,15 @@ bool may_have_changes(const net::Hello& hello) {
   return !hello.introduction.mark || hello.introduction.mark->index > raft::Index(1);
 }
 
-std::string objection_to(const net::Hello& hello, std::string_view further_step) {
+constexpr std::string_view kRestart = ", and restart the empty nodes";
+
+std::string objection_to(const net::Hello& hello) {
   return fmt::format(
-      "its node {0} has called from {1}, and a new cluster would repeat its numbers. Add {1} to "
-      "the --cluster list. If most of its voters are lost, first run `ticketd recover --forward "
-      "clock` there. To start over anyway, stop that node{2}",
-      hello.from.node.value, escaped(hello.addresses.peer), further_step);
+      "its node {0} has called from {1}, and a new cluster would repeat its numbers. If most of "
+      "its "
+      "voters are lost, run `ticketd recover --forward clock` there. Then add {1} to the --cluster "
+      "list. To start over anyway, stop that node",
+      hello.from.node.value, escaped(hello.addresses.peer));
 }
 
 }  // namespace
@@ -30,23 +33,30 @@ std::string objection_to(const net::Hello& hello, std::string_view further_step)
 void Callers::greeted(const net::Hello& hello) {
   last_greeting_ = hello;
   if (may_have_changes(hello)) {
-    member_ = objection_to(hello, ", and restart the empty ones");
+    member_ = objection_to(hello).append(kRestart);
   } else if (!std::ranges::contains(list_, hello.addresses.peer)) {
-    suspect(objection_to(hello, ""));
+    quiet_for_.reset();
+    suspect_ = objection_to(hello);
   }
+}
+
+void Callers::probed(const net::Prober& prober) {
+  last_prober_ = escaped(prober.address);
+  member_ = fmt::format(
+      "its member at {0} has called, and a new cluster would repeat its numbers. Add {0} to the "
+      "--cluster list. To start over anyway, stop that cluster{1}",
+      last_prober_, kRestart);
 }
 
 void Callers::mismatched(const std::string& caller) {
   last_mismatch_ = caller;
-  suspect("a caller from " + caller +
-          " may be its member. Give the empty nodes the key or the certificate of that cluster. If "
-          "there is none, stop the caller");
-}
-
-void Callers::suspect(std::string objection) {
   quiet_for_.reset();
-  // Otherwise the caller may be a listed node with the wrong key, which the verdict names.
-  if (complete_for_) suspect_ = std::move(objection);
+  // A listed node with the wrong key seems silent, and the verdict names it.
+  if (!complete_for_ || !member_.empty()) return;
+  member_ = fmt::format(
+      "a caller from {} may be its member. Give the empty nodes the key or the certificate of that "
+      "cluster. If there is none, stop the caller{}",
+      caller, kRestart);
 }
 
 Verdict Callers::review(Verdict verdict, const ListedNode& node,
@@ -67,7 +77,7 @@ Verdict Callers::review(Verdict verdict, const ListedNode& node,
   complete_for_ = complete_for_ ? *complete_for_ + pause : 0;
   if (!is_complete) complete_for_.reset();
   const bool is_quiet = *quiet_for_ >= listen_time_;
-  if (is_quiet || !is_complete) suspect_.clear();
+  if (is_quiet) suspect_.clear();
 
   if (has_cluster || verdict.act == Act::kRefuse) return verdict;
   if (const std::string& objection = member_.empty() ? suspect_ : member_; !objection.empty()) {
@@ -79,8 +89,8 @@ Verdict Callers::review(Verdict verdict, const ListedNode& node,
     return {Act::kWait, list_[*objector] + ", which an earlier cluster has called: see its log"};
   }
   if (is_quiet && (!founds || complete_for_ >= listen_time_)) return verdict;
-  return {Act::kWait, fmt::format("{} ms, to listen for members of an existing cluster",
-                                  listen_time_ / 1'000)};
+  return {Act::kWait,
+          fmt::format("{} ms, to listen for members of an existing cluster", listen_time_ / 1'000)};
 }
 
 bool is_objection(std::string_view reason) { return reason.starts_with(kObjects); }

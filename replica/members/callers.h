@@ -14,13 +14,15 @@
 namespace ticketd::replica {
 
 /// Collects the calls that a starting node refuses. Members keep dialing a node that has lost its
-/// data, so a node that listens for long enough hears all that are running.
+/// data, and a recovered cluster keeps probing its old addresses. So a node that listens for long
+/// enough hears all that are running.
 ///
 /// The members of a cluster that is being founded dial too. But their cluster has no changes, and
 /// their addresses are on the list. So there are three kinds of callers:
 ///
 ///   - A member whose cluster has changes forbids a new cluster for as long as this process runs.
-///   - A member from outside the list, or a caller with another key, forbids it while it calls.
+///     So does a caller with another key, unless it may be a listed node.
+///   - A member without changes, from outside the list, forbids it while it calls.
 ///   - Any other member does not count, because the probes of the list show its state.
 ///
 /// Owned by server::MemberDisk. Use only on the event loop's thread.
@@ -30,13 +32,15 @@ class Callers {
   Callers(std::vector<std::string> list, raft::Micros listen_time)
       : list_(std::move(list)), listen_time_(listen_time) {}
 
-  /// See net::TcpOptions::on_early_hello and on_early_mismatch.
+  /// See net::TcpOptions::on_early_hello, and the functions after it.
   void greeted(const net::Hello& hello);
+  void probed(const net::Prober& prober);
   void mismatched(const std::string& caller);
 
   // --- Without a list, every caller counts -------------------------------------------------------
   const std::optional<net::Hello>& last_greeting() const { return last_greeting_; }
-  /// Returns an empty string if there was none.
+  /// Each returns an empty string if there was none.
+  const std::string& last_prober() const { return last_prober_; }
   const std::string& last_mismatch() const { return last_mismatch_; }
 
   // --- With a list -------------------------------------------------------------------------------
@@ -47,15 +51,13 @@ class Callers {
                  raft::Micros pause);
 
  private:
-  void suspect(std::string objection);
-
   const std::vector<std::string> list_;
   const raft::Micros listen_time_;
   std::optional<net::Hello> last_greeting_;
-  std::string last_mismatch_;
+  std::string last_prober_, last_mismatch_;
   /// The objections to a new cluster, because of the first two kinds of callers. May be empty.
   std::string member_, suspect_;
-  /// Time since the last call of the second kind. Unset until the next round.
+  /// Time since the last call that may have come from a member. Unset until the next round.
   std::optional<raft::Micros> quiet_for_;
   /// Time for which all listed nodes have answered, and so have listened too.
   std::optional<raft::Micros> complete_for_;

@@ -131,7 +131,7 @@ Error no_database(const Begin& begin) {
 }
 
 std::string describe_removal(const std::string& path) {
-  return "this node was removed from the cluster, so its data cannot serve again. To add it anew, "
+  return "this node was removed from the cluster, so its data cannot serve again. To add it again, "
          "run `ticketd drop --path " +
          shell_quoted(path) + "`, and then its `join` line, or its start with --cluster";
 }

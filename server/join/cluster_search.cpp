@@ -51,9 +51,15 @@ raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin) {
 }
 
 Status check_may_found(const NodeOptions& options, const Begin& begin,
-                       const std::string& mismatch) {
+                       const replica::Callers& callers) {
+  if (const std::string& prober = callers.last_prober(); !prober.empty()) {
+    return Error{"the cluster at " + prober +
+                 " knows this address, and a new cluster would repeat its numbers. Run `ticketd "
+                 "join " +
+                 prober + " --id ID` instead. To start over anyway, stop that cluster"};
+  }
   // The key may have been on the lost disk.
-  if (!mismatch.empty()) {
+  if (const std::string& mismatch = callers.last_mismatch(); !mismatch.empty()) {
     return Error{"a caller from " + mismatch +
                  " may be a member of an existing cluster. Give this node the key or the "
                  "certificate of that cluster. If there is none, stop the caller"};

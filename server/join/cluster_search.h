@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "replica/members/callers.h"
 #include "server/run.h"
 
 namespace ticketd::server {
@@ -18,8 +19,8 @@ bool had_member(const std::string& path);
 /// Returns how long an empty node listens for the members of an old cluster before it founds one.
 raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin);
 
-/// Fails if the node must not found a cluster although no member has greeted it. For `mismatch`,
-/// see net::TcpOptions::on_early_mismatch.
-Status check_may_found(const NodeOptions& options, const Begin& begin, const std::string& mismatch);
+/// Fails if the node must not found a cluster although no member has greeted it.
+Status check_may_found(const NodeOptions& options, const Begin& begin,
+                       const replica::Callers& callers);
 
 }  // namespace ticketd::server

@@ -39,34 +39,50 @@ void JoinProgress::report() {
 void JoinProgress::dial(const std::string& contact) {
   const auto tell = [this, contact](const std::vector<replica::ProbeResult>& results) {
     const std::optional<net::Probed>& other = results.front().answer;
-    if (other && other->cluster_id == replica_->options().cluster_id &&
-        other->member != replica_->node().self()) {
+    has_probed_contact_ = true;
+    if (!other || other->state == net::Probed::State::kEmpty) return;
+    if (other->cluster_id != replica_->options().cluster_id) {
+      foreign_contact_ = contact;
+    } else if (other->member != replica_->node().self()) {
       replica_->peers().told_of({{other->member, contact}});
     }
   };
   prober_.start([contact] { return std::vector{contact}; }, tell);
+  prober_.hurry();
 }
 
 void JoinProgress::await_leader(int polls_left) {
   if (ended_) return;
   // A leader that still looks for other clusters may be about to find one at the contact.
   const replica::Peers& peers = replica_->peers();
-  if (replica_->leads() ? !peers.fence().delays_requests() : peers.leader().has_value()) {
+  const bool has_leader =
+      replica_->leads() ? !peers.fence().delays_requests() : peers.leader().has_value();
+  if (has_leader && (has_probed_contact_ || polls_left <= 0)) {
     is_confirmed_ = true;
     prober_.stop();
     return finish();
   }
   if (polls_left == 0) {
-    const std::string caveat =
-        "no leader has confirmed that this node is still a member. It keeps running. Start the "
-        "other nodes, and then run `ticketd status --check`";
-    logger::warn("{}", caveat);
-    joined_(caveat);
+    logger::warn("{}", caveat());
+    joined_(caveat());
   }
   leader_timer_.expires_after(kLeaderPoll);
   leader_timer_.async_wait([this, polls_left](asio::error_code cancelled) {
     if (!cancelled) await_leader(std::max(polls_left - 1, -1));
   });
+}
+
+std::string JoinProgress::caveat() const {
+  const replica::Fence& fence = replica_->peers().fence();
+  if (fence.stop() != fence::Stop::kNothing) return fence.why_fenced();
+  if (!foreign_contact_.empty()) {
+    return "this node has not joined " + foreign_contact_ +
+           ", which belongs to another cluster. It keeps running in the cluster of its stored "
+           "data. To move it, run `ticketd leave`, and join again";
+  }
+  if (is_confirmed_) return "";
+  return "no leader has confirmed that this node is still a member. It keeps running. Start the "
+         "other nodes, and then run `ticketd status --check`";
 }
 
 void JoinProgress::voting() {
@@ -95,8 +111,8 @@ void JoinProgress::finish() {
                  is_voter ? "is a voter of the cluster" : "has caught up, and stays a learner");
   }
   stop();
-  const replica::Fence& fence = replica_->peers().fence();
-  joined_(fence.stop() == fence::Stop::kNothing ? "" : fence.why_fenced());
+  if (!foreign_contact_.empty()) logger::warn("{}", caveat());
+  joined_(caveat());
 }
 
 }  // namespace ticketd::server

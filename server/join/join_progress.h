@@ -18,7 +18,8 @@ namespace ticketd::server {
 ///
 /// Stored data may date from before the node's removal, so it counts only once a leader has been
 /// heard. But the node may also be the first of a cluster that restarts. So after 5 s without a
-/// leader, `joined` gets a caveat. Use only on the event loop's thread.
+/// leader, `joined` gets a caveat. It also gets one if the node is fenced, or if its contact belongs
+/// to another cluster. Use only on the event loop's thread.
 class JoinProgress {
  public:
   /// `votes` is true if the node is joining as a voter. `joined` may be called twice.
@@ -44,6 +45,7 @@ class JoinProgress {
   void report();
   void dial(const std::string& contact);
   void await_leader(int polls_left);
+  std::string caveat() const;
   void finish();
 
   asio::steady_timer timer_, leader_timer_;
@@ -55,6 +57,9 @@ class JoinProgress {
   /// True once a leader has admitted the node, or has been heard.
   bool is_confirmed_ = false;
   bool ended_ = false;
+  bool has_probed_contact_ = false;
+  /// The contact's address if it belongs to another cluster. Otherwise empty.
+  std::string foreign_contact_;
   Prober prober_;
 };
 

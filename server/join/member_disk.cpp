@@ -57,8 +57,8 @@ Standing MemberDisk::standing() const {
 
 bool MemberDisk::serves_soon() const {
   const StartStep step = replica::decide_start(standing(), begin_.how);
-  return step == StartStep::kServe || (step == StartStep::kFound &&
-                                       time_to_listen(options_, begin_) < options_.request_timeout);
+  const bool listens_briefly = time_to_listen(options_, begin_) <= options_.request_timeout;
+  return step == StartStep::kServe || (step == StartStep::kFound && listens_briefly);
 }
 
 Status MemberDisk::take_step(StartStep step) {
@@ -134,7 +134,7 @@ Status MemberDisk::found_unless_called() {
                  options_.path, listen_time / 1'000);
   }
   if (listen_for_call(listen_time)) return join_caller();
-  const Status allowed = check_may_found(options_, begin_, callers_.last_mismatch());
+  const Status allowed = check_may_found(options_, begin_, callers_);
   if (allowed) {
     logger::info("starting a new cluster, which has issued no numbers");
     return found_cluster(*disk_, begin_.node, addresses_, {});

@@ -30,6 +30,8 @@ class Prober {
   /// the results to `seen`. Both run on the loop.
   void start(std::function<std::vector<std::string>()> wanted,
              std::function<void(const std::vector<replica::ProbeResult>&)> seen);
+  /// Begins the first round now, instead of in a second. Call this right after start().
+  void hurry() { timer_.cancel(); }
   /// Stops probing. The functions that were passed to start() are not called again.
   void stop();
 

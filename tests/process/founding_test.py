@@ -10,7 +10,7 @@ from support import network
 from support.harness import ProcessTest, main, wait_until
 from support.http_client import NotConnected, curl, ticket
 from support.node import LEADING, VOTER, shared_key, ticketd
-from support.suggested_commands import follow
+from support.suggested_commands import follow, follow_to_start
 
 NO_NETWORK = network.isolate()
 
@@ -90,17 +90,25 @@ class ListedNodes(ProcessTest):
 
         self.assert_exit(0, follow(refusal.err, "recover", learner))
         learner.rejoin()
-        node = self.nodes[0]
+        # The recovered cluster has other members, but still looks at its old addresses.
+        node, other = self.nodes[:2]
         node.stop()
-        node.rejoin("--cluster", f"{self.list[1]},{learner.peer}").wait_line(VOTER)
-        self.assertLess(1, ticket(node))
+        node.rejoin(*self.list, wait=False)
+        self.assert_exit(1, ticketd("found", *self.list), f"member at {learner.peer} has called")
+        node.stop()
+        refusal = self.assert_exit(1, ticketd(*node.command_line("start", "--id", 1)), learner.peer)
+        follow_to_start(refusal.err, "join", node, ID=1)
+        other.stop()
+        other.rejoin("--cluster", f"{other.peer},{learner.peer}").wait_line(VOTER)
+        self.assertLess(1, min(ticket(node), ticket(other)))
 
-    def test_nothing_is_founded_while_a_member_with_the_lost_key_calls(self):
+    def test_nothing_is_founded_once_a_member_with_the_lost_key_has_called(self):
         learner = self.lose_all_but_a_learner(shared_key())
         self.assert_exit(1, ticketd("found", *self.list), "a caller from .* may be its member")
         self.assertFalse(any(node.logged(FOUNDS) for node in self.nodes))
         learner.stop()
-        wait_until(lambda: "all nodes on the" in why_not_ready(self.nodes[0]), "silence")
+        self.nodes[0].stop()
+        self.nodes[0].rejoin(*self.list, wait=False)
         self.assertEqual("the new cluster is open\n", ticketd("found", *self.list).out)
 
     def test_the_printed_defaults_found_nothing_and_do_not_stop_start(self):

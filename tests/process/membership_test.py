@@ -279,6 +279,14 @@ class Leaving(ProcessTest):
         self.assertNotIn("no leader has", self.assert_exit(0, self.join_as_daemon(first, second)).err)
         self.assertEqual(1, ticket(second))
 
+    def test_join_says_if_stored_data_keeps_the_node_out_of_the_contacts_cluster(self):
+        cluster, stranger = self.new_cluster(3), self.new_cluster(1)[1]
+        node = cluster.followers()[0]
+        node.stop()
+        answer = self.assert_exit(0, self.join_as_daemon(node, stranger), "has not joined")
+        self.assert_exit(0, follow(answer.err, "leave", node))
+        self.assertNotIn(node.id, cluster.members())
+
     def test_a_leader_can_be_removed(self):
         cluster = self.new_cluster(3)
         leader = cluster.leader()

@@ -51,9 +51,9 @@ NOT_FOLLOWED = {
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
     "founding_test.py runs it": {
         "founding": "found", "commands_run": "found", "suggested_commands": "found",
-        "callers": "recover"},
+        "callers": "recover", "cluster_search": "join"},
     "redis_counters_test.py runs it": {"counter_guard": "import, unlock"},
-    "membership_test.py runs it": {"admission": "drop"},
+    "membership_test.py runs it": {"admission": "drop", "join_progress": "leave"},
     "returning_site_test.py runs it": {"fence_text": "backup, drop, join, keep"},
     "keep_test.py runs it": {
         "commands_keep": "backup, drop", "commands_recover": "keep", "keep_preview": "keep"},

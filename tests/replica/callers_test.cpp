@@ -104,22 +104,27 @@ TEST_CASE_FIXTURE(Listener, "calls from the cluster that is being founded do not
   CHECK(listen().act == Act::kJoin);
 }
 
-TEST_CASE_FIXTURE(Listener, "a caller that may be a member forbids a new cluster while it calls") {
-  bool has_key = false;
-  SUBCASE("with another key") {}
-  SUBCASE("from outside the list, without changes") { has_key = true; }
+TEST_CASE_FIXTURE(Listener, "a probe or a wrong key forbids a new cluster for good") {
+  listen(kRounds);
+  SUBCASE("a recovered cluster") { callers.probed({.cluster_id = 7, .address = "far:9"}); }
+  SUBCASE("another key") { callers.mismatched("far (another key)"); }
+  const Verdict verdict = listen(10 * kRounds);
+  CHECK(is_objection(verdict.reason));
+  CHECK(verdict.reason.contains("far"));
+}
+
+TEST_CASE_FIXTURE(Listener, "an unlisted member without changes objects only while it calls") {
   listen(kRounds);
   for (int i = 0; i < 3; ++i) {
-    has_key ? call("far:9", kFounded) : callers.mismatched("far (another key)");
+    call("far:9", kFounded);
     const Verdict verdict = listen(kRounds - 1);
     CHECK(is_objection(verdict.reason));
-    CHECK(verdict.reason.contains("far"));
+    CHECK(verdict.reason.contains("far:9"));
   }
   CHECK(listen().act == Act::kFound);
 }
 
-TEST_CASE_FIXTURE(Listener, "a listed node that had the wrong key is no earlier cluster") {
-  listen();
+TEST_CASE_FIXTURE(Listener, "a listed node with the wrong key does not count as a member") {
   callers.mismatched("c (another key)");
   const ProbeResult last = std::exchange(results[2], {std::nullopt, "another key"});
   CHECK(listen().reason.contains("c:1 (another key)"));

@@ -57,7 +57,8 @@ struct ClientsOfASite : FenceSites {
     return answers.back();
   }
   const std::optional<lock::Answer>& watch(std::uint64_t id) {
-    at(id).services->locks.watch("job", number, kLongMs, [] { return false; }, next_answer());
+    at(id).services->locks.watch(
+        "job", number, kLongMs, [] { return false; }, next_answer());
     return answers.back();
   }
   const TreeSession& connect(std::uint64_t id) {
@@ -98,7 +99,8 @@ TEST_CASE_FIXTURE(ClientsOfASite, "a fence ends the waits and sessions of every 
   CHECK_FALSE(at(id).services->tree.is_serving());
 }
 
-TEST_CASE_FIXTURE(ClientsOfASite, "a wait ends even if the leader's reply arrives after the fence") {
+TEST_CASE_FIXTURE(ClientsOfASite,
+                  "a wait ends even if the leader's reply arrives after the fence") {
   const std::uint64_t id = old_follower();
   const auto& watcher = watch(id);
   meet_other_cluster(id);
