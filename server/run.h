@@ -133,7 +133,7 @@ struct Begin {
 
 class Signals;
 
-/// Reports that the node has started. `caveat` is empty, or a note for whoever has started it.
+/// Reports that the node has started. `caveat` is empty, or a note for the operator.
 using Serving = std::function<void(const std::string& caveat)>;
 
 /// Runs a node until it gets a stop signal, is removed from the cluster, or fails. Returns the exit

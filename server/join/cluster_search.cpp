@@ -52,12 +52,6 @@ raft::Micros time_to_listen(const NodeOptions& options, const Begin& begin) {
 
 Status check_may_found(const NodeOptions& options, const Begin& begin,
                        const replica::Callers& callers) {
-  if (const std::string& prober = callers.last_prober(); !prober.empty()) {
-    return Error{"the cluster at " + prober +
-                 " knows this address, and a new cluster would repeat its numbers. Run `ticketd "
-                 "join " +
-                 prober + " --id ID` instead. To start over anyway, stop that cluster"};
-  }
   // The key may have been on the lost disk.
   if (const std::string& mismatch = callers.last_mismatch(); !mismatch.empty()) {
     return Error{"a caller from " + mismatch +
@@ -84,6 +78,12 @@ Status check_may_found(const NodeOptions& options, const Begin& begin,
   for (const std::string& name : store::list_directory(begin.parent)) {
     const std::string directory = store::in_directory(begin.parent, name);
     if (had_member(directory)) return Error{directory + " already belongs to a cluster"};
+  }
+  if (const std::string& prober = callers.last_prober(); !prober.empty()) {
+    return Error{"the cluster at " + prober +
+                 " knows this address, and a new cluster would repeat its numbers. Run `ticketd "
+                 "join " +
+                 prober + " --id ID` instead. To start over anyway, stop that cluster"};
   }
   return {};
 }

@@ -200,8 +200,8 @@ class Containers(unittest.TestCase):
         self.assertIsNone(isolation.mount_tmpfs(self.directory, 4096))
         self.addCleanup(isolation.unmount, self.directory)
         # The nodes refuse to keep their data in memory.
-        self.volumes = Path(self.enterContext(
-            tempfile.TemporaryDirectory(prefix="ticketd-test-", dir="/var/tmp")))
+        self.volumes = Path(tempfile.mkdtemp(prefix="ticketd-test-", dir="/var/tmp"))
+        self.addCleanup(shutil.rmtree, self.volumes)
         # Compose builds from the same context and Dockerfile as the script.
         self.assertEqual({"context": "..", "dockerfile": "package/Dockerfile"},
                          self.services["key"]["build"])

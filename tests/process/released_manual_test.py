@@ -5,9 +5,10 @@ released/upgrade.toml. See "The last release's manual" in README.md.
     released_manual_test.py -k guides_restore      runs one page
 """
 
-import tomllib
 import unittest
 from collections.abc import Callable
+
+import tomllib
 
 from support.harness import main
 from support.manual import CODE_TESTS, OTHER_TESTS, Reader

@@ -137,7 +137,7 @@ class InABrowser(ProcessTest):
         self.shows("health", words)
         self.assertIn(words, self.browser.run("document.title"))
         self.assertIn(f"%23{color}", self.browser.run("document.getElementById('icon').href"))
-        self.assertEqual("rgb({}, {}, {})".format(*bytes.fromhex(color)), self.browser.run(
+        self.assertEqual(f"rgb{tuple(bytes.fromhex(color))}", self.browser.run(
             "getComputedStyle(document.getElementById('health')).backgroundColor"))
 
     def select(self, selector):
