@@ -18,8 +18,8 @@ namespace ticketd::server {
 ///
 /// Stored data may date from before the node's removal, so it counts only once a leader has been
 /// heard. But the node may also be the first of a cluster that restarts. So after 5 s without a
-/// leader, `joined` gets a caveat. It also gets one if the node is fenced, or if its contact belongs
-/// to another cluster. Use only on the event loop's thread.
+/// leader, `joined` gets a caveat. It also gets one if the node is fenced, or if its contact
+/// belongs to another cluster. Use only on the event loop's thread.
 class JoinProgress {
  public:
   /// `votes` is true if the node is joining as a voter. `joined` may be called twice.

@@ -160,10 +160,10 @@ Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
       << "</td><td data-is=\"Peer TLS\">"
       << (row.status && row.status->tls ? to_string(row.status->tls->mode) : "-")
       << "</td><td class=\"n\" data-is=\"Entries behind\">"
-      << (row.lag ? number(*row.lag) : "unknown")
-      << "</td><td class=\"n\" data-is=\"Last heard\">" << (is_silent(row) ? "\u26a0 " : "")
-      << heard_text(row) << "</td><td class=\"n\" data-is=\"Verified\">"
-      << verified_text(row, now_s) << "</td><td class=\"n\" data-is=\"Free space\">"
+      << (row.lag ? number(*row.lag) : "unknown") << "</td><td class=\"n\" data-is=\"Last heard\">"
+      << (is_silent(row) ? "\u26a0 " : "") << heard_text(row)
+      << "</td><td class=\"n\" data-is=\"Verified\">" << verified_text(row, now_s)
+      << "</td><td class=\"n\" data-is=\"Free space\">"
       << (row.status ? size(row.status->free_bytes) : "-") << "</td></tr>";
   return out;
 }

@@ -75,7 +75,7 @@ bool is_in_memory(const std::string& path) {
   std::error_code fault;
   std::filesystem::path place =
       std::filesystem::weakly_canonical(std::filesystem::absolute(path, fault), fault);
-  struct statfs status{};
+  struct statfs status {};
   while (::statfs(place.c_str(), &status) != 0) {
     if (!place.has_relative_path()) return false;
     place = place.parent_path();

@@ -82,7 +82,7 @@ TEST_CASE("a clock behind the last write is refused, and gets a warning with a n
 TEST_CASE("a recovery says to stop or outwait the holders of locks and of ZooKeeper sessions") {
   using Plan = replica::RecoveryPlan;
   CHECK_FALSE(mentions(services_preview(plan_to_clock(5)), "holders"));
-  for (bool Plan::* const uses : {&Plan::uses_locks, &Plan::uses_tree}) {
+  for (bool Plan::*const uses : {&Plan::uses_locks, &Plan::uses_tree}) {
     Plan plan = plan_to_clock(5);
     plan.*uses = true;
     CHECK(mentions(services_preview(plan), "stop those programs before you start this node"));

@@ -59,8 +59,7 @@ TEST_CASE_FIXTURE(CounterServer, "no command creates a counter while a lock has 
   for (const std::string command :
        {"INCR n:late", "INCRBY n:late 5", "SET n:late 5", "SET n:late 0 NX", "SETNX n:late 0",
         "SETEX n:late 9 5", "EVAL \"return redis.call('incr', 'n:late')\" 0",
-        "EVAL \"return redis.call('exists', 'n:late') < 1 and redis.call('set', 'n:late', 0)\" "
-        "0"}) {
+        "EVAL \"return redis.call('exists','n:late')<1 and redis.call('set','n:late',0)\" 0"}) {
     CAPTURE(command);
     CHECK(exchange(command + "\r\n") == kLateCounter);
   }
