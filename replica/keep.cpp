@@ -15,6 +15,10 @@ using fence::Stop;
 /// How often to check whether another cluster has stopped. That takes a few probes, and perhaps an
 /// election.
 constexpr int kChecksForStop = 60;
+/// How often to check whether the members have reported. A slow one only makes `keep` fail.
+constexpr int kChecksForReports = 5;
+/// A member that has been silent for this long is not awaited.
+constexpr std::uint64_t kAwaitedSilenceUs = 1'000'000;
 
 /// Returns the reports of all members that have sent one.
 std::vector<net::FenceReport> fence_reports(const net::StatusReply& status, bool only_voters) {
@@ -24,6 +28,15 @@ std::vector<net::FenceReport> fence_reports(const net::StatusReply& status, bool
     reports.push_back(*view.status->fence);
   }
   return reports;
+}
+
+/// Returns true if a running member has not reported since it applied the leader's last change.
+bool awaits_report(const KeepPlan& plan) {
+  return std::ranges::any_of(plan.status.members, [&own = plan.report.mark](const auto& view) {
+    const bool runs = view.last_heard_us.value_or(kAwaitedSilenceUs) < kAwaitedSilenceUs;
+    const bool has_mark = view.status && view.status->fence && view.status->fence->mark;
+    return runs && own && has_mark && own->is_after(*view.status->fence->mark);
+  });
 }
 
 /// Each member may have met a different node of the other cluster.
@@ -238,7 +251,12 @@ Result<KeepPlan> Keep::take_steps(const KeepPlan& agreed) {
   if (Status begun = access_.commit(cluster_, fence::encode_command({.keeps = 1})); !begun) {
     return begun.error();
   }
+  // A member may have seen a later mark than the leader, and would fence this cluster again.
   Result<KeepPlan> plan = look_again(agreed);
+  for (int check = 0; plan && awaits_report(*plan) && check < kChecksForReports; ++check) {
+    access_.pause();
+    plan = look_again(agreed);
+  }
   if (!plan) return plan;
   std::vector<fence::Acceptance> accepted;
   for (OtherSide& other : plan->others) {

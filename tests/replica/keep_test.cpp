@@ -178,6 +178,28 @@ TEST_CASE_FIXTURE(FenceSites,
   CHECK_FALSE(issue(copy));
 }
 
+TEST_CASE("`keep` accepts a mark that only a follower has seen so far") {
+  for (raft::Micros delay = 0; delay < kSecond / 2; delay += kSecond / 10) {
+    CAPTURE(delay);
+    FenceSites sites;
+    const std::uint64_t copy = sites.recover_learner();
+    sites.network.heal();
+    REQUIRE(sites.stop_of(Sites::kOld) == fence::Stop::kEverything);
+    fence::Mark last = sites.mark(Sites::kLearner);
+    last.index = last.index + 1;
+    sites.crash(Sites::kLearner);
+    sites.world.run_for(delay);
+    const std::uint64_t follower = sites.old_follower();
+    const auto meet_before_commit = [&](const std::string& step) -> raft::Micros {
+      if (step == "commit") sites.fence(follower).met(copy, address_of(Sites::kLearner), {last});
+      return 0;
+    };
+    const auto in_place = [](const RecoveryPlan&) { return Forward{0}; };
+    CHECK(KeepRun(sites, Sites::kOld, 1, {in_place, meet_before_commit}).wait());
+    CHECK(sites.stop_of(Sites::kOld) == fence::Stop::kNothing);
+  }
+}
+
 TEST_CASE_FIXTURE(FenceSites, "a repeated entry of `keep` does not move locks past the clock") {
   recover_learner();
   network.heal();
