@@ -28,7 +28,7 @@ list(TRANSFORM service_folders REPLACE "services/" "" OUTPUT_VARIABLE service_li
 
 # From bottom to top: a folder links only folders that are listed before it. tests/lint has the
 # exact rules.
-foreach(folder base base/metrics net/access net/tls net/serve raft services ${service_folders} store net http redis zookeeper/jute cli/protocol_clients zookeeper replica server/status server/register server cli/load cli/copy cli package bench)
+foreach(folder base base/metrics net/access net/tls net/io raft services ${service_folders} store net http redis zookeeper/jute cli/protocol_clients zookeeper replica server/status server/register server cli/load cli/copy cli package bench)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -12,7 +12,7 @@ ticketd_library(http
           routes/series_csv.cpp routes/series_responses.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
-  LINKS access base metrics serve services ticket lock series Asio::Asio llhttp::llhttp)
+  LINKS access base metrics io services ticket lock series Asio::Asio llhttp::llhttp)
 target_link_libraries(http PRIVATE simdjson::simdjson)
 # Keeps the macros and pragmas of simdjson's header away from the other files.
 set_source_files_properties(routes/json_fields.cpp routes/series_batch.cpp

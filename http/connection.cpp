@@ -13,7 +13,7 @@
 #include "http/answers.h"
 #include "http/parser/text.h"
 #include "http/server.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/slow_requests.h"
 
 namespace ticketd::http {
 
@@ -77,7 +77,7 @@ std::optional<Response> check_permission(const Exchange& exchange, const Route& 
 Response refuse_batch_body(const Result<std::string>& name, std::uint64_t bytes,
                            std::size_t limit) {
   if (!name) return bad_request({"the name " + name.error().message});
-  if (bytes <= limit) return nothing_done(Verdict::kBusy, serve::Budget::kUsedUp);
+  if (bytes <= limit) return nothing_done(Verdict::kBusy, io::Budget::kUsedUp);
   return bad_request({"the body is larger than " + std::to_string(limit) +
                       " bytes: send the takes in several smaller batches"},
                      Status::kContentTooLarge);
@@ -85,7 +85,7 @@ Response refuse_batch_body(const Result<std::string>& name, std::uint64_t bytes,
 
 }  // namespace
 
-Connection::Connection(serve::Connection& connection, Server& owner)
+Connection::Connection(io::Connection& connection, Server& owner)
     : connection_(connection),
       owner_(owner),
       principal_(*owner.options().guard, connection.client().address().to_string()),
@@ -179,7 +179,7 @@ void Connection::answer(const Request& request, const Route& route, Framing fram
 [[gnu::noinline]] void Connection::begin_refused(const Request& request, Framing framing) {
   connection_.end_input();
   framing.persistent = false;
-  if (*connection_.refusal() == serve::Reason::kTlsRequired) {
+  if (*connection_.refusal() == io::Reason::kTlsRequired) {
     return push(https_only(request.host), framing);
   }
   if (is_preflight(request, framing)) return push({.preflight = true}, framing);
@@ -204,21 +204,21 @@ void Connection::write_ready(std::string& out) {
   if (!next_parts_.empty() && out.empty()) ask_for_part();
 }
 
-void Connection::send_close_reason(serve::Reason why) { push(words_for(why), {}); }
+void Connection::send_close_reason(io::Reason why) { push(words_for(why), {}); }
 
-[[gnu::noinline]] Response Connection::words_for(serve::Reason why) const {
+[[gnu::noinline]] Response Connection::words_for(io::Reason why) const {
   switch (why) {
-    case serve::Reason::kTooSlow:
+    case io::Reason::kTooSlow:
       return too_slow(connection_.limits().request_time);
-    case serve::Reason::kCutShort:
+    case io::Reason::kCutShort:
       return cut_short();
-    case serve::Reason::kTooManyConnections:
+    case io::Reason::kTooManyConnections:
       return too_many_connections(connection_.limits().connections);
-    case serve::Reason::kNotServing:
+    case io::Reason::kNotServing:
       return not_yet_admitted();
-    case serve::Reason::kTlsRequired:
+    case io::Reason::kTlsRequired:
       return https_only("");
-    case serve::Reason::kTlsUnknown:
+    case io::Reason::kTlsUnknown:
       return http_only();
   }
   UNREACHABLE("unknown reason");
@@ -263,7 +263,7 @@ access::Principal& Connection::principal_of(const Request& request) {
 
 bool Connection::begin_answer(std::uint64_t place, metrics::Outcome outcome) {
   if (!connection_.serving()) return false;
-  serve::SlowRequests* slow = owner_.options().slow_requests;
+  io::SlowRequests* slow = owner_.options().slow_requests;
   if (outcome != metrics::Outcome::kRedirected && slow != nullptr &&
       slow->is_slow(pipeline_.counted(place))) {
     log_slow(*slow, place);
@@ -306,7 +306,7 @@ void Connection::drop_probed(std::uint64_t place, std::string& bytes) {
   waiting.mapped()(Reply(*this, waiting.key()));
 }
 
-[[gnu::noinline]] void Connection::log_slow(serve::SlowRequests& slow, std::uint64_t place) {
+[[gnu::noinline]] void Connection::log_slow(io::SlowRequests& slow, std::uint64_t place) {
   const std::string_view target = pipeline_.target(place);
   const std::string_view key =
       key_segment(pipeline_.route(place), target.substr(0, target.find('?')));

@@ -18,9 +18,9 @@
 #include "http/response.h"
 #include "http/router.h"
 #include "net/access/principal.h"
-#include "net/serve/connection.h"
-#include "net/serve/protocol.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/connection.h"
+#include "net/io/protocol.h"
+#include "net/io/slow_requests.h"
 
 namespace ticketd::http {
 
@@ -29,27 +29,27 @@ class Server;
 /// Parses requests, calls the handlers of their routes, and writes the responses in the order of
 /// the requests. Handlers access the connection through an Exchange and a Reply. Use only on the
 /// event loop's thread.
-class Connection final : public serve::Protocol {
+class Connection final : public io::Protocol {
  public:
   /// `connection` owns this object. `owner` must either outlive this object, or close the
   /// connection before being destroyed.
-  Connection(serve::Connection& connection, Server& owner);
+  Connection(io::Connection& connection, Server& owner);
 
  private:
   friend class Exchange;
   friend class Reply;
 
-  // --- serve::Protocol ---------------------------------------------------------------------------
+  // --- io::Protocol ---------------------------------------------------------------------------
   void set_certificate_names(const std::vector<std::string>& names) override {
     principal_.set_certificate_names(names);
   }
   bool is_unauthenticated() override { return principal_.is_unauthenticated(); }
   void take(std::string_view& input) override;
-  serve::Load load() const override {
+  io::Load load() const override {
     return {pipeline_.size(), pipeline_.held_bytes(), parser_.in_request()};
   }
   void write_ready(std::string& out) override;
-  void send_close_reason(serve::Reason why) override;
+  void send_close_reason(io::Reason why) override;
   /// The essential routes work even while the server refuses clients.
   bool answers_refused() const override { return true; }
   void mark_last() override { pipeline_.close_after_last(); }
@@ -58,7 +58,7 @@ class Connection final : public serve::Protocol {
     pipeline_.release_memory();
   }
 
-  bool is_secure() const { return connection_.transport() == serve::Transport::kTls; }
+  bool is_secure() const { return connection_.transport() == io::Transport::kTls; }
   /// Returns the site in --web-pages that equals `origin`, or an empty string.
   std::string_view known_site(std::string_view origin) const;
   bool is_open_to_rebinding(std::string_view host) const;
@@ -66,7 +66,7 @@ class Connection final : public serve::Protocol {
   void begin(const Request& request);
   void begin_refused(const Request& request, Framing framing);
   void answer(const Request& request, const Route& route, Framing framing);
-  Response words_for(serve::Reason why) const;
+  Response words_for(io::Reason why) const;
   void push(const Response& response, Framing framing);
   std::string written(const Response& response, Framing framing);
 
@@ -85,15 +85,15 @@ class Connection final : public serve::Protocol {
   void drop_probed(std::uint64_t place, std::string& bytes);
   /// May destroy the connection.
   void end_answer() { connection_.call_ended(); }
-  [[gnu::cold, gnu::noinline]] void log_slow(serve::SlowRequests& slow, std::uint64_t place);
+  [[gnu::cold, gnu::noinline]] void log_slow(io::SlowRequests& slow, std::uint64_t place);
 
-  serve::Connection& connection_;
+  io::Connection& connection_;
   Server& owner_;
   access::Principal principal_;
   /// The last Authorization header that was passed to principal_. Most requests repeat the header,
   /// and comparing it with this copy avoids hashing the token again.
   std::string authorization_;
-  serve::BudgetShare share_;
+  io::BudgetShare share_;
   /// Set once a batch was refused before the end of its body. This is the response, unless the head
   /// gives another reason.
   std::unique_ptr<Response> body_refusal_;

@@ -12,9 +12,9 @@
 #include "base/text/times.h"
 #include "base/version.h"
 #include "net/access/guard.h"
-#include "net/serve/budget.h"
-#include "net/serve/limits.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/budget.h"
+#include "net/io/limits.h"
+#include "net/io/slow_requests.h"
 
 namespace ticketd::http {
 
@@ -60,13 +60,13 @@ struct Options {
   /// Origins whose web pages may send requests other than GET and HEAD (--web-pages).
   std::vector<std::string> web_pages{};
   MessageLimits message{};
-  serve::Limits limits{.idle_time = kIdleTime};
+  io::Limits limits{.idle_time = kIdleTime};
   /// Logs slow requests. Must outlive the server. May be null.
-  serve::SlowRequests* slow_requests = nullptr;
+  io::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
   /// The memory for batches that are larger than other requests may be.
-  std::shared_ptr<serve::Budget> budget = std::make_shared<serve::Budget>();
+  std::shared_ptr<io::Budget> budget = std::make_shared<io::Budget>();
   /// Returns the Unix time for the Date header.
   std::function<std::uint64_t()> wall_clock_ms = now_ms;
   /// Value of the Server header: NAME/VERSION in visible ASCII.

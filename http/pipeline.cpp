@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "net/serve/protocol.h"
+#include "net/io/protocol.h"
 
 namespace ticketd::http {
 
@@ -67,7 +67,7 @@ void Pipeline::close_after_last() { ring_.back().framing.persistent = false; }
     if (slot.state == Slot::State::kTicket) {
       writer.write_ticket(out, slot.number, slot.framing);
     } else {
-      serve::move_to(out, slot.text);
+      io::move_to(out, slot.text);
     }
     requests.answered(slot.counted, now);
     if (slot.state == Slot::State::kPart) [[unlikely]] {
@@ -82,7 +82,7 @@ void Pipeline::close_after_last() { ring_.back().framing.persistent = false; }
 void Pipeline::pop() {
   Slot& slot = ring_.front();
   held_bytes_ -= slot.held_bytes;
-  clear_keeping(slot.text, serve::kTextKept);
+  clear_keeping(slot.text, io::kTextKept);
   ring_.pop();
 }
 

@@ -9,7 +9,7 @@
 #include "base/metrics/requests.h"
 #include "http/response.h"
 #include "http/router.h"
-#include "net/serve/ring.h"
+#include "net/io/ring.h"
 
 namespace ticketd::http {
 
@@ -77,7 +77,7 @@ class Pipeline {
   Slot& answer(std::uint64_t place, Slot::State state, std::size_t held_bytes);
   void pop();
 
-  serve::Ring<Slot> ring_;
+  io::Ring<Slot> ring_;
   std::size_t held_bytes_ = 0;
 };
 

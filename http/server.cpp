@@ -16,7 +16,7 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(Sockets sockets, Options options, Monitor& monitor)
-    : serve::Server(std::move(sockets), options.limits),
+    : io::Server(std::move(sockets), options.limits),
       options_(std::move(options)),
       routes_(monitor_routes(monitor)),
       writer_(options_.server) {
@@ -27,10 +27,10 @@ void Server::start(std::vector<Route> services) {
   for (const Route& route : services) count(route.operations);
   routes_.insert(routes_.begin(), std::make_move_iterator(services.begin()),
                  std::make_move_iterator(services.end()));
-  serve::Server::start();
+  io::Server::start();
 }
 
-std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connection) {
+std::unique_ptr<io::Protocol> Server::make_protocol(io::Connection& connection) {
   return std::make_unique<Connection>(connection, *this);
 }
 

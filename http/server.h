@@ -12,14 +12,14 @@
 #include "http/response.h"
 #include "http/router.h"
 #include "http/routes/monitor.h"
-#include "net/serve/server.h"
+#include "net/io/server.h"
 
 namespace ticketd::http {
 
 /// Serves HTTP clients on one port. Owns their connections. Use only on the event loop's thread.
-class Server final : public serve::Server {
+class Server final : public io::Server {
  public:
-  /// Starts to listen (see serve::Server::listen()), and serves the monitoring routes. `monitor`
+  /// Starts to listen (see io::Server::listen()), and serves the monitoring routes. `monitor`
   /// must stay valid until the server is destroyed or close() has called back.
   static Result<std::unique_ptr<Server>> open(asio::io_context& loop, Options options,
                                               Monitor& monitor);
@@ -34,12 +34,12 @@ class Server final : public serve::Server {
   std::span<const Route> routes() const { return routes_; }
   /// Returns the response writer, after updating its time for the Date header.
   const ResponseWriter& writer();
-  using serve::Server::requests;
+  using io::Server::requests;
 
  private:
   Server(Sockets sockets, Options options, Monitor& monitor);
 
-  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
+  std::unique_ptr<io::Protocol> make_protocol(io::Connection& connection) override;
 
   const Options options_;
   std::vector<Route> routes_;

@@ -4,4 +4,4 @@ ticketd_library(net
           session.cpp sockets.cpp tcp_transport.cpp transport_core.cpp transport_renewal.cpp
           transport_sessions.cpp wire/decode.cpp wire/encode.cpp wire/frame_decoder.cpp
           wire/retry_rules.cpp
-  LINKS base metrics tls serve raft services ticket Asio::Asio)
+  LINKS base metrics tls io raft services ticket Asio::Asio)

@@ -21,7 +21,7 @@ std::string last_error() { return std::generic_category().message(errno); }
 
 }  // namespace
 
-Connection::Connection(asio::ip::tcp::socket socket, std::shared_ptr<serve::ReadySet> ready_set,
+Connection::Connection(asio::ip::tcp::socket socket, std::shared_ptr<io::ReadySet> ready_set,
                        Expected expected, Clock::duration stall_limit,
                        std::shared_ptr<Warnings> warnings)
     : ready_set_(std::move(ready_set)),
@@ -97,7 +97,7 @@ bool Connection::may_read() const {
 }
 
 void Connection::read() {
-  using Read = serve::Socket::Read;
+  using Read = io::Socket::Read;
   const auto [outcome, bytes] = socket_.read(decoder_.prepare(read_bytes_));
   switch (outcome) {
     case Read::Outcome::kBytes:

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "net/clock.h"
-#include "net/serve/ready_set.h"
-#include "net/serve/socket.h"
+#include "net/io/ready_set.h"
+#include "net/io/socket.h"
 #include "net/tls/handshakes.h"
 #include "net/warnings.h"
 #include "net/wire/codec.h"
@@ -43,14 +43,14 @@ class ConnectionHandler {
 ///
 /// Use only on the event loop's thread. Keeps its handler alive while open.
 class Connection final : public std::enable_shared_from_this<Connection>,
-                         private serve::Socket::User {
+                         private io::Socket::User {
  public:
   /// Time for a refused peer to read the reason before the connection is closed.
   static constexpr std::chrono::seconds kGoodbye{1};
 
   /// The connection is closed if the peer acknowledges nothing for `stall_limit` while data is
   /// outstanding.
-  Connection(asio::ip::tcp::socket socket, std::shared_ptr<serve::ReadySet> ready_set,
+  Connection(asio::ip::tcp::socket socket, std::shared_ptr<io::ReadySet> ready_set,
              Expected expected, Clock::duration stall_limit, std::shared_ptr<Warnings> warnings);
 
   /// Enables TLS on an accepted connection if the peer starts a TLS handshake. Call this before
@@ -120,7 +120,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   bool is_in_tls_handshake() const { return speech_ == Speech::kHandshake; }
   /// Null for plain text and during the handshake.
   const tls::Channel* channel() const { return speech_ == Speech::kTls ? channel_.get() : nullptr; }
-  serve::Socket& socket() { return socket_; }
+  io::Socket& socket() { return socket_; }
 
  private:
   enum class Speech {
@@ -147,8 +147,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void take_step(const std::string& received, tls::Handshakes::Step step);
   void decrypt(std::string_view received);
 
-  const std::shared_ptr<serve::ReadySet> ready_set_;
-  serve::Socket socket_;
+  const std::shared_ptr<io::ReadySet> ready_set_;
+  io::Socket socket_;
   std::string remote_;
   std::shared_ptr<ConnectionHandler> handler_;
   std::shared_ptr<Warnings> warnings_;

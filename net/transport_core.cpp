@@ -37,11 +37,11 @@ TransportCore::TransportCore(asio::io_context& loop, TcpOptions options)
 TransportCore::~TransportCore() = default;
 
 Status TransportCore::listen() {
-  auto listener = serve::Listener::open(loop_, {"peer", options_.host, options_.port});
+  auto listener = io::Listener::open(loop_, {"peer", options_.host, options_.port});
   if (!listener) {
     return listener.error();
   }
-  auto ready_set = serve::ReadySet::open(loop_);
+  auto ready_set = io::ReadySet::open(loop_);
   if (!ready_set) {
     return ready_set.error();
   }

@@ -17,8 +17,8 @@
 #include "base/random.h"
 #include "net/clock.h"
 #include "net/security.h"
-#include "net/serve/listener.h"
-#include "net/serve/ready_set.h"
+#include "net/io/listener.h"
+#include "net/io/ready_set.h"
 #include "net/sockets.h"
 #include "net/tcp_transport.h"
 #include "net/tls/handshakes.h"
@@ -68,7 +68,7 @@ class TransportCore final : public TcpTransport,
 
   // --- For PeerLink and Session ------------------------------------------------------------------
   asio::io_context& loop() { return loop_; }
-  const std::shared_ptr<serve::ReadySet>& ready_set() const { return ready_set_; }
+  const std::shared_ptr<io::ReadySet>& ready_set() const { return ready_set_; }
   const TcpOptions& options() const { return options_; }
   Clock::duration election_timeout() const { return to_duration(options_.election_timeout); }
   /// See TransportEvents::margin().
@@ -173,8 +173,8 @@ class TransportCore final : public TcpTransport,
   std::function<Probed(const Probe&)> probed_;
   bool accepts_ = false;
   std::optional<Hello> self_;
-  std::shared_ptr<serve::Listener> listener_;
-  std::shared_ptr<serve::ReadySet> ready_set_;
+  std::shared_ptr<io::Listener> listener_;
+  std::shared_ptr<io::ReadySet> ready_set_;
   std::map<raft::MemberId, Links> links_;
   std::unordered_set<std::shared_ptr<Session>> sessions_;
 

@@ -13,7 +13,7 @@ ticketd_library(redis
           replies/replies_client.cpp replies/replies_cluster.cpp replies/replies_monitoring.cpp
           replies/replies_raft.cpp replies/replies_server.cpp replies/replies_ticket.cpp
           replies/replies_unsupported.cpp ${interpreter}
-  LINKS access base lock metrics series serve services ticket Asio::Asio)
+  LINKS access base lock metrics series io services ticket Asio::Asio)
 
 if(LUA_FOUND)
   target_include_directories(redis SYSTEM PRIVATE ${LUA_INCLUDE_DIR})

@@ -12,7 +12,7 @@
 
 namespace ticketd::redis {
 
-Connection::Connection(serve::Connection& connection, Server& server)
+Connection::Connection(io::Connection& connection, Server& server)
     : connection_(connection),
       server_(server),
       if_follower_(server.options().forward || connection.is_unix() ? ticket::IfFollower::kForward
@@ -46,7 +46,7 @@ Status Connection::admit_batch(std::string_view series, std::size_t bytes) {
     return Error{denied(*refusal)};
   }
   if (share_.resize(bytes)) return {};
-  return Error{error_text(Verdict::kBusy, serve::Budget::kUsedUp)};
+  return Error{error_text(Verdict::kBusy, io::Budget::kUsedUp)};
 }
 
 void Connection::write_ready(std::string& out) {
@@ -62,20 +62,20 @@ void Connection::reply_error(std::string_view text) {
   reply([&](ReplyWriter& writer) { writer.error(text); });
 }
 
-void Connection::send_close_reason(serve::Reason why) {
+void Connection::send_close_reason(io::Reason why) {
   switch (why) {
-    case serve::Reason::kTooSlow:
+    case io::Reason::kTooSlow:
       return reply_error("ERR Protocol error: the request was not complete after " +
                          std::to_string(connection_.limits().request_time.count()) + " ms");
-    case serve::Reason::kCutShort:
+    case io::Reason::kCutShort:
       return reply_error("ERR Protocol error: the connection ended in the middle of a request");
-    case serve::Reason::kTooManyConnections:
+    case io::Reason::kTooManyConnections:
       return reply_error("ERR max number of clients reached");
-    case serve::Reason::kNotServing:
+    case io::Reason::kNotServing:
       return reply_error(kNoLeader);
-    case serve::Reason::kTlsRequired:
+    case io::Reason::kTlsRequired:
       return reply_error("ERR this port requires TLS: use redis-cli --tls");
-    case serve::Reason::kTlsUnknown:
+    case io::Reason::kTlsUnknown:
       return reply_error("ERR this port does not speak TLS");
   }
 }
@@ -130,10 +130,10 @@ void Connection::end_run(Order order) {
 }
 
 void Connection::tell_if_slow(const metrics::Request& counted, std::string_view sequence) {
-  serve::SlowRequests* slow = server_.options().slow_requests;
+  io::SlowRequests* slow = server_.options().slow_requests;
   if (slow == nullptr || !slow->is_slow(counted)) return;
   slow->log({.counted = counted,
-             .protocol = connection_.transport() == serve::Transport::kTls ? "rediss" : "redis",
+             .protocol = connection_.transport() == io::Transport::kTls ? "rediss" : "redis",
              .client = connection_.client().address(),
              .subject = {"sequence", std::string(sequence)}});
 }

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/metrics/requests.h"
-#include "net/serve/budget.h"
-#include "net/serve/connection.h"
-#include "net/serve/protocol.h"
+#include "net/io/budget.h"
+#include "net/io/connection.h"
+#include "net/io/protocol.h"
 #include "redis/call.h"
 #include "redis/dispatcher.h"
 #include "redis/parser.h"
@@ -30,10 +30,10 @@ namespace ticketd::redis {
 /// ordered like a call, but needs no allocation. A change takes the requests that wait behind it
 /// along, reads too, as one group in one log entry. When forwarding to the leader, only one group
 /// runs at a time, because separate writes could be reordered when they are retried.
-class Connection final : public serve::Protocol {
+class Connection final : public io::Protocol {
  public:
   /// `connection` owns this object. `server` must stay valid until the connection is closed.
-  Connection(serve::Connection& connection, Server& server);
+  Connection(io::Connection& connection, Server& server);
 
   const Dispatcher& dispatcher() const { return dispatcher_; }
 
@@ -78,17 +78,17 @@ class Connection final : public serve::Protocol {
   /// Counts a reply that does not go through the pipeline.
   void count_reply(std::string_view bytes);
 
-  // --- serve::Protocol ---------------------------------------------------------------------------
+  // --- io::Protocol ---------------------------------------------------------------------------
   void set_certificate_names(const std::vector<std::string>& names) override {
     dispatcher_.principal().set_certificate_names(names);
   }
   bool is_unauthenticated() override { return dispatcher_.principal().is_unauthenticated(); }
   void take(std::string_view& input) override;
-  serve::Load load() const override {
+  io::Load load() const override {
     return {pipeline_.size(), pipeline_.held_bytes(), parser_.in_request()};
   }
   void write_ready(std::string& out) override;
-  void send_close_reason(serve::Reason why) override;
+  void send_close_reason(io::Reason why) override;
   void release_memory() override {
     parser_.release_memory();
     pipeline_.release_memory();
@@ -111,10 +111,10 @@ class Connection final : public serve::Protocol {
   void on_group(const std::vector<std::uint64_t>& places, const ticket::GroupAnswer& all);
   void on_done(std::uint64_t place, const ticket::Answer& outcome);
 
-  serve::Connection& connection_;
+  io::Connection& connection_;
   Server& server_;
   ticket::IfFollower if_follower_;
-  serve::BudgetShare share_;
+  io::BudgetShare share_;
   Parser parser_;
   Pipeline pipeline_;
   Dispatcher dispatcher_;

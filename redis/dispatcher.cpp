@@ -26,7 +26,7 @@ bool is_http(Arguments arguments) {
 
 }  // namespace
 
-Dispatcher::Dispatcher(Connection& connection, serve::Connection& client, Server& server)
+Dispatcher::Dispatcher(Connection& connection, io::Connection& client, Server& server)
     : connection_(connection),
       client_(client),
       server_(server),

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "net/access/principal.h"
-#include "net/serve/connection.h"
+#include "net/io/connection.h"
 #include "redis/call.h"
 #include "redis/commands.h"
 #include "redis/session.h"
@@ -24,7 +24,7 @@ class Watches;
 /// settings, MULTI and WATCH. Owned by the Connection.
 class Dispatcher final : public Clients {
  public:
-  Dispatcher(Connection& connection, serve::Connection& client, Server& server);
+  Dispatcher(Connection& connection, io::Connection& client, Server& server);
 
   /// `input` is the unparsed data that follows the command (see Connection::add()).
   void dispatch(Arguments arguments, std::string_view& input);
@@ -58,7 +58,7 @@ class Dispatcher final : public Clients {
   std::optional<access::Refusal> authorize(const Transaction& transaction);
 
   Connection& connection_;
-  serve::Connection& client_;
+  io::Connection& client_;
   Server& server_;
   access::Principal principal_;
   Session session_;

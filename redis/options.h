@@ -10,9 +10,9 @@
 #include "base/text/times.h"
 #include "base/version.h"
 #include "net/access/guard.h"
-#include "net/serve/budget.h"
-#include "net/serve/limits.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/budget.h"
+#include "net/io/limits.h"
+#include "net/io/slow_requests.h"
 #include "redis/counters/counter_keys.h"
 #include "redis/limits.h"
 
@@ -20,7 +20,7 @@ namespace ticketd::redis {
 
 /// By default, idle connections are never closed, because Redis clients keep them in pools and
 /// expect them to stay open.
-inline serve::Limits default_limits() { return {.idle_time = std::chrono::milliseconds(0)}; }
+inline io::Limits default_limits() { return {.idle_time = std::chrono::milliseconds(0)}; }
 
 struct Options {
   /// An address or a name that resolves to one. If empty, no port is opened.
@@ -34,13 +34,13 @@ struct Options {
   CounterKeys counters{};
   RequestLimits request{};
   TransactionLimits transaction{};
-  serve::Limits limits = default_limits();
+  io::Limits limits = default_limits();
   /// Logs slow requests. Must outlive the server. May be null.
-  serve::SlowRequests* slow_requests = nullptr;
+  io::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
   /// The memory for batches that are larger than other requests may be.
-  std::shared_ptr<serve::Budget> budget = std::make_shared<serve::Budget>();
+  std::shared_ptr<io::Budget> budget = std::make_shared<io::Budget>();
   /// Returns the Unix time that TIME reports, and from which EXPIREAT counts.
   std::function<std::uint64_t()> wall_clock_ms = now_ms;
   /// Returns false while the other members may still correct that time.

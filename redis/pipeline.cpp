@@ -122,7 +122,7 @@ void Pipeline::take_ready(std::string& out, metrics::Requests& requests,
     }
     write(slot, out);
     count(slot, requests, now);
-    clear_keeping(slot.text, serve::kTextKept);
+    clear_keeping(slot.text, io::kTextKept);
     size_ -= slot.times;
     held_bytes_ -= slot.held_bytes;
     ring_.pop();

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/metrics/requests.h"
-#include "net/serve/ring.h"
+#include "net/io/ring.h"
 #include "redis/call.h"
 #include "redis/reply.h"
 #include "redis/requests.h"
@@ -91,7 +91,7 @@ class Pipeline {
   Slot& answer(std::uint64_t place, Slot::State state, metrics::Outcome outcome,
                std::size_t held_bytes);
 
-  serve::Ring<Slot> ring_;
+  io::Ring<Slot> ring_;
   std::size_t size_ = 0;
   std::size_t held_bytes_ = 0;
 };

@@ -19,7 +19,7 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(Sockets sockets, Options options)
-    : serve::Server(std::move(sockets), options.limits),
+    : io::Server(std::move(sockets), options.limits),
       options_(std::move(options)) {
   count({&metrics::kTake, &metrics::kRead, &lock::kChangeOperation, &lock::kReadOperation});
   if (!options_.counters.empty()) count({&metrics::kAdvance, &metrics::kDelete});
@@ -38,7 +38,7 @@ void Server::start(ticket::Api& service, Operations& operations, Transact transa
   series_ = std::move(series);
   count({&series::kChangeOperation, &series::kReadOperation, &series::kTakeOperation,
          &series::kBatchOperation});
-  serve::Server::start();
+  io::Server::start();
 }
 
 /// Runs a lock transaction. A script that uses no locks completes immediately, and a long pipeline
@@ -54,13 +54,13 @@ void Server::transact(std::function<bool(lock::Draft&)> attempt, lock::Done done
   *has_returned = true;
 }
 
-std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connection) {
+std::unique_ptr<io::Protocol> Server::make_protocol(io::Connection& connection) {
   return std::make_unique<Connection>(connection, *this);
 }
 
 std::string Server::describe_all() {
   std::map<std::uint64_t, std::string> lines;
-  visit([&](const serve::Protocol& each) {
+  visit([&](const io::Protocol& each) {
     const auto& connection = static_cast<const Connection&>(each);  // created by make_protocol()
     lines.emplace(connection.dispatcher().session().id, connection.dispatcher().own_line());
   });

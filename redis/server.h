@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "net/serve/server.h"
+#include "net/io/server.h"
 #include "redis/counters/counter_guard.h"
 #include "redis/lua/scripts.h"
 #include "redis/operations.h"
@@ -32,11 +32,11 @@ struct SeriesApi {
 };
 
 /// Serves Redis clients on one port. Owns their connections. Use only on the event loop's thread.
-class Server final : public serve::Server {
+class Server final : public io::Server {
  public:
   using Transact = CounterGuard::Transact;
 
-  /// Starts to listen (see serve::Server::listen()).
+  /// Starts to listen (see io::Server::listen()).
   static Result<std::unique_ptr<Server>> open(asio::io_context& loop, Options options);
 
   /// Starts to serve. Call this once. The arguments must stay valid until the server is destroyed
@@ -52,7 +52,7 @@ class Server final : public serve::Server {
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done);
   const SeriesApi& series() const { return series_; }
   Scripts& scripts() { return scripts_; }
-  using serve::Server::loop;
+  using io::Server::loop;
   /// Returns true after the start, until the clock is settled. Gives up soon, because a node
   /// without a majority must still answer TIME.
   bool awaits_clocks() const;
@@ -62,14 +62,14 @@ class Server final : public serve::Server {
   void count_commands(std::size_t number) { total_commands_ += number; }
   std::uint64_t total_connections() const { return total_connections_; }
   std::uint64_t total_commands() const { return total_commands_; }
-  using serve::Server::requests;
+  using io::Server::requests;
   /// Returns the lines of CLIENT LIST for all open connections, ordered by connection number.
   std::string describe_all();
 
  private:
   Server(Sockets sockets, Options options);
 
-  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
+  std::unique_ptr<io::Protocol> make_protocol(io::Connection& connection) override;
 
   const Options options_;
   const std::chrono::steady_clock::time_point opened_ = std::chrono::steady_clock::now();

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "replica/backups.h"
+#include "replica/forwarding/tickets.h"
 #include "replica/replica.h"
 #include "replica/services.h"
-#include "replica/tickets/tickets.h"
 
 namespace ticketd::replica {
 

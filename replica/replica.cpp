@@ -57,8 +57,8 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
       membership_(context_, peers_, leader_calls_, waits_),
       upgrades_(context_, peers_, leader_calls_, waits_),
       verifier_(context_, peers_, applier_, machines_),
-      machine_(context_, peers_, applier_, [this] { report_.send(); }),
-      report_(context_, peers_, leader_calls_, services_, verifier_, machine_),
+      health_(context_, peers_, applier_, [this] { report_.send(); }),
+      report_(context_, peers_, leader_calls_, services_, verifier_, health_),
       next_report_(loop.now()) {
   for (services::Service* service : services_.all) service->start(*this);
   peers_.fence().start(opened.restored, machines_);
@@ -114,7 +114,7 @@ void Replica::lead() {
   }
   const bool ready =
       node_.ready_to_serve() && !upgrades_.leave_unwritten_format() && clocks().is_settled();
-  const bool waits = machine_.disk().is_saving() || peers_.fence().delays_requests();
+  const bool waits = health_.disk().is_saving() || peers_.fence().delays_requests();
   for (services::Service* service : services_.all) {
     // While a save is running, queue the requests, so that the next entry contains all of them.
     ready && !waits ? service->propose() : service->hold_back();
@@ -150,7 +150,7 @@ void Replica::carry_out(raft::Ready& ready) {
 void Replica::begin_save() {
   if (next_save_->may_wait && applier_.waiting_bytes() > options_.unapplied_bytes_max) return;
   raft::Save save = *std::exchange(next_save_, std::nullopt);
-  machine_.disk().begin_save();
+  health_.disk().begin_save();
   applier_.begin_save(save.entries);
   auto saved = then_wake([this, id = save.id, last = node_.last_index()] { on_saved(id, last); });
   context_.disk.save(std::move(save), std::move(saved));
@@ -159,7 +159,7 @@ void Replica::begin_save() {
 /// `last_index` is the index of the last log entry at the time the save began.
 void Replica::on_saved(raft::SaveId id, raft::Index last_index) {
   const raft::Time now = context_.now();
-  machine_.disk().end_save(now);
+  health_.disk().end_save(now);
   entry_latency_.saved(last_index, now);
   node_.saved(now, id);
   wake();
@@ -167,9 +167,9 @@ void Replica::on_saved(raft::SaveId id, raft::Index last_index) {
 }
 
 void Replica::fetch(const raft::FetchEntries& request) {
-  const raft::Time began = machine_.disk().begin_read();
+  const raft::Time began = health_.disk().begin_read();
   const auto fetched = [this, request, began](raft::Entries entries) {
-    machine_.disk().end_read(began);
+    health_.disk().end_read(began);
     node_.fetched(now(), request, std::move(entries));
   };
   context_.disk.fetch(request, then_wake(fetched));
@@ -178,10 +178,10 @@ void Replica::fetch(const raft::FetchEntries& request) {
 void Replica::fetch(const raft::FetchChunk& request) {
   // A request without a snapshot id is not timed, because the disk may first have to create a
   // snapshot, which can take long.
-  const raft::Time began = request.snapshot_id ? machine_.disk().begin_read() : now();
+  const raft::Time began = request.snapshot_id ? health_.disk().begin_read() : now();
   const auto fetched = [this, request, began](std::optional<raft::SnapshotChunk> chunk) {
     if (request.snapshot_id) {
-      machine_.disk().end_read(began);
+      health_.disk().end_read(began);
     } else if (chunk) {
       log_sending(request.follower, *chunk);
     }
@@ -245,7 +245,7 @@ void Replica::on_settled() {
 // --- Reactions to what a turn has changed --------------------------------------------------------
 
 void Replica::follow_changes() {
-  machine_.disk().follow_checkpoints();
+  health_.disk().follow_checkpoints();
   if (peers_.fence().stop() != stop_) follow_fence();
   const std::pair configurations(node_.configuration().index,
                                  node_.committed_configuration().index);
@@ -263,7 +263,7 @@ void Replica::follow_changes() {
     if (leader_) {
       for (services::Service* service : services_.all) service->leader_changed();
     }
-    machine_.leader_changed();
+    health_.leader_changed();
     leader_calls_.leader_changed();
     log_role();
     if (role_ != raft::Role::kLeader) {
@@ -310,12 +310,12 @@ void Replica::count_term() {
 
 void Replica::on_alarm() {
   const raft::Time now = context_.now();
-  machine_.expire(now);  // first, so that a node with a hung disk does not campaign
+  health_.expire(now);  // first, so that a node with a hung disk does not campaign
   // A save that may never end must not keep a committed entry from being applied.
-  if (machine_.disk().hangs() || context_.disk.space().low) applier_.end_save();
+  if (health_.disk().hangs() || context_.disk.space().low) applier_.end_save();
   const bool led = leads();
   if (node_.next_deadline() <= now) node_.tick(now);
-  if (led && !leads() && node_.left_for_disk() && !machine_.disk().hangs()) {
+  if (led && !leads() && node_.left_for_disk() && !health_.disk().hangs()) {
     const LogEvent event("disk_silent");
     logger::warn(
         "a disk write has taken longer than --election-timeout, alone or with the slow ones before "
@@ -333,7 +333,7 @@ void Replica::on_alarm() {
 }
 
 void Replica::report_to_members() {
-  machine_.measure(next_report_);
+  health_.measure(next_report_);
   // Keep the beat. A timer that is set after each pause would miss pauses with the same period.
   const raft::Micros interval = peers_.report_interval();
   next_report_ = next_report_ + ((now() - next_report_) / interval + 1) * interval;
@@ -354,7 +354,7 @@ void Replica::arm() {
     if (!deadline) continue;
     when = std::min(when, *deadline > ticked_at_ ? *deadline : ticked_at_ + kTickAgain);
   }
-  when = std::min(when, machine_.next_deadline().value_or(when));
+  when = std::min(when, health_.next_deadline().value_or(when));
   when = std::min(when, leader_calls_.next_deadline().value_or(when));
   when = std::min(when, reads_.next_deadline().value_or(when));
   when = std::min(when, waits_.next_deadline().value_or(when));
@@ -437,14 +437,14 @@ void Replica::check_invariants() const {
   waits_.check_invariants();
   leader_calls_.check_invariants();
   reads_.check_invariants();
-  machine_.check_invariants();
+  health_.check_invariants();
   peers_.fence().check_invariants();
 }
 
 bool Replica::holds_nothing() const {
   return std::ranges::all_of(services_.all, &services::Service::holds_nothing) &&
          applier_.holds_nothing() && reads_.holds_nothing() && waits_.holds_nothing() &&
-         leader_calls_.holds_nothing() && machine_.holds_nothing() && !next_save_;
+         leader_calls_.holds_nothing() && health_.holds_nothing() && !next_save_;
 }
 
 }  // namespace ticketd::replica

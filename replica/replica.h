@@ -17,9 +17,9 @@
 #include "raft/node.h"
 #include "replica/applier.h"
 #include "replica/context.h"
+#include "replica/health/health.h"
 #include "replica/leader_calls.h"
 #include "replica/loop.h"
-#include "replica/machine/machine.h"
 #include "replica/members/format_upgrades.h"
 #include "replica/members/membership.h"
 #include "replica/members/peers.h"
@@ -52,7 +52,7 @@ struct ReplicaCounters {
 ///
 /// Peers keeps track of the other members, Membership changes the cluster, FormatUpgrades activates
 /// log formats, LeaderCalls sends requests to the leader, Report gathers the status, Verifier looks
-/// for damage, and Machine for other trouble.
+/// for damage, and Health for other trouble.
 ///
 /// Owned by LocalMember. Call start(), shut_down() and close() in this order. After close(), the
 /// replica makes no more calls and ignores late completions. Everything passed to the constructor
@@ -138,10 +138,10 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Peers& peers() { return peers_; }
   const Peers& peers() const { return peers_; }
   Membership& membership() { return membership_; }
-  const Clocks& clocks() const { return machine_.clocks(); }
+  const Clocks& clocks() const { return health_.clocks(); }
   /// See LinkTrial::ignores().
-  bool ignores(raft::MemberId member) const { return machine_.trial().ignores(member); }
-  bool disk_hangs() { return machine_.disk().hangs(); }
+  bool ignores(raft::MemberId member) const { return health_.trial().ignores(member); }
+  bool disk_hangs() { return health_.disk().hangs(); }
   Report& report() { return report_; }
   const Services& services() const { return services_; }
   const ReplicaOptions& options() const { return options_; }
@@ -215,7 +215,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   Membership membership_;
   FormatUpgrades upgrades_;
   Verifier verifier_;
-  Machine machine_;
+  Health health_;
   Report report_;
 
   /// The work of the current turn. Empty between turns, and kept to reuse its memory.

@@ -8,10 +8,10 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "net/wire/retry_rules.h"
-#include "replica/machine/space.h"
+#include "replica/forwarding/reply_conversion.h"
+#include "replica/health/space.h"
 #include "replica/members/founding.h"
 #include "replica/replica.h"
-#include "replica/tickets/reply_conversion.h"
 #include "services/limits.h"
 #include "services/series/encoding.h"
 
@@ -133,12 +133,12 @@ void Replica::confirm_read(std::function<void(bool confirmed)> done) {
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {
   context_.disk.prefetch(std::move(keys),
-                         lifetime_.guard(timed(context_, machine_.disk(), std::move(done))));
+                         lifetime_.guard(timed(context_, health_.disk(), std::move(done))));
 }
 
 void Replica::cache(services::Range range, std::function<void()> done) {
   context_.disk.prefetch(std::move(range),
-                         lifetime_.guard(timed(context_, machine_.disk(), std::move(done))));
+                         lifetime_.guard(timed(context_, health_.disk(), std::move(done))));
 }
 
 /// A voter that is low on space counts as dead: the cluster stops only if it needs that voter.
@@ -217,7 +217,7 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   if (context_.has_ended()) return;
   upgrades_.warn_of_old_program(from, status);
   peers_.reported(from, status);
-  machine_.reported(from, status);
+  health_.reported(from, status);
   leader_calls_.watch_majority();
   verifier_.compare_digests();
   wake();
@@ -226,7 +226,7 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
 void Replica::on_receiving(raft::MemberId peer, std::size_t bytes) {
   if (context_.has_ended() || ignores(peer)) return;
   peers_.receiving(peer);
-  machine_.links().receiving(peer, bytes);
+  health_.links().receiving(peer, bytes);
   node_.receiving(now(), peer);
   wake();
 }
@@ -293,7 +293,7 @@ void Replica::serve(const net::Call& call, net::Responder respond) {
 }
 
 void Replica::answer(const net::ServiceCall& call, const net::Responder& respond) {
-  if (call.service == LinkTrial::kService) machine_.trial().join();
+  if (call.service == LinkTrial::kService) health_.trial().join();
   if (auto refusal = not_leading()) return respond(*refusal);
   if (call.service == fence::kServiceNumber) return commit_for_keep(call.request, respond);
   const auto reply = [respond](services::LeaderReply answer) {

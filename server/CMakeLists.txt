@@ -14,5 +14,5 @@ ticketd_library(server COLD SLOW_HEADER front_ends.h
           security/trusted_authorities.cpp service_manager.cpp signals.cpp status/monitor.cpp
           status/monitor_metrics.cpp status/monitor_status.cpp status/process_figures.cpp
           status/stall_watch.cpp
-  LINKS replica hosts access status register http redis zookeeper net store ticket tree raft serve tls
+  LINKS replica hosts access status register http redis zookeeper net store ticket tree raft io tls
         metrics base Asio::Asio)

@@ -12,7 +12,7 @@
 #include "http/routes/locks.h"
 #include "http/routes/series.h"
 #include "http/routes/tickets.h"
-#include "net/serve/limits.h"
+#include "net/io/limits.h"
 #include "server/join/advertised.h"
 #include "server/register/routes.h"
 
@@ -41,9 +41,9 @@ rlim_t raise_descriptor_limit(rlim_t needed) {
 /// Returns the connection limit for each front end. The limit leaves enough descriptors for peers
 /// and files.
 std::size_t connection_limit(rlim_t front_ends) {
-  const rlim_t needed = kOwnDescriptors + front_ends * serve::kConnectionsMax;
+  const rlim_t needed = kOwnDescriptors + front_ends * io::kConnectionsMax;
   const rlim_t descriptors = raise_descriptor_limit(needed);
-  if (descriptors >= needed) return serve::kConnectionsMax;
+  if (descriptors >= needed) return io::kConnectionsMax;
   const rlim_t others = std::min<rlim_t>(kOwnDescriptors, descriptors / 2);
   const rlim_t each = (descriptors - others) / front_ends;
   logger::warn("the limit of {} open files (ulimit -n) allows only {} connections per protocol",
@@ -67,7 +67,7 @@ zookeeper::Role zookeeper_role(replica::Replica& replica) {
 }  // namespace
 
 Status FrontEnds::listen(asio::io_context& loop, raft::Addresses& addresses,
-                         serve::Encryption& encryption) {
+                         io::Encryption& encryption) {
   const std::size_t connections = connection_limit(1 + (options_.serves_redis() ? 1U : 0U) +
                                                    (options_.serves_zookeeper() ? 1U : 0U));
   if (auto listening = listen_for_http(loop, connections); !listening) return listening;
@@ -82,7 +82,7 @@ Status FrontEnds::listen(asio::io_context& loop, raft::Addresses& addresses,
   if (options_.serves_zookeeper()) {
     if (auto listening = listen_for_zookeeper(loop, connections); !listening) return listening;
   }
-  for (serve::Server* server : servers_) server->use(encryption);
+  for (io::Server* server : servers_) server->use(encryption);
   return {};
 }
 
@@ -143,10 +143,10 @@ Status FrontEnds::listen_for_zookeeper(asio::io_context& loop, std::size_t conne
 }
 
 Status FrontEnds::add(const std::string& protocol, const std::string& over_tls,
-                      const std::string& socket, serve::Server& server) {
+                      const std::string& socket, io::Server& server) {
   servers_.push_back(&server);
-  monitor_.add({protocol, &server, serve::Transport::kPlain});
-  monitor_.add({over_tls, &server, serve::Transport::kTls});
+  monitor_.add({protocol, &server, io::Transport::kPlain});
+  monitor_.add({over_tls, &server, io::Transport::kTls});
   if (socket.empty()) return {};
   return server.listen_on({socket, options_.socket_owner, options_.socket_mode});
 }
@@ -157,7 +157,7 @@ std::uint64_t FrontEnds::cluster_time_ms() const {
 
 void FrontEnds::turn_away() {
   if (std::exchange(turned_away_, true)) return;
-  for (serve::Server* server : servers_) server->turn_away();
+  for (io::Server* server : servers_) server->turn_away();
 }
 
 void FrontEnds::start(replica::LocalMember& member, replica::Services& services) {
@@ -204,7 +204,7 @@ void FrontEnds::start_zookeeper_by(std::chrono::steady_clock::time_point deadlin
 void FrontEnds::close(const std::function<void()>& closed) {
   if (start_zookeeper_) std::exchange(start_zookeeper_, nullptr)();
   const auto open = std::make_shared<std::size_t>(servers_.size());
-  for (serve::Server* server : servers_) {
+  for (io::Server* server : servers_) {
     server->close([open, closed] {
       if (--*open == 0) closed();
     });
@@ -212,7 +212,7 @@ void FrontEnds::close(const std::function<void()>& closed) {
 }
 
 void FrontEnds::describe(net::MemberStatus& status) const {
-  status.is_at_connection_limit = std::ranges::any_of(servers_, &serve::Server::is_at_limit);
+  status.is_at_connection_limit = std::ranges::any_of(servers_, &io::Server::is_at_limit);
   if (redis_) status.counters_hash = redis_->options().counters.hash();
 }
 

@@ -14,8 +14,8 @@
 
 #include "base/result.h"
 #include "http/server.h"
-#include "net/serve/encryption.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/encryption.h"
+#include "net/io/slow_requests.h"
 #include "raft/configuration.h"
 #include "redis/server.h"
 #include "replica/local_member.h"
@@ -41,7 +41,7 @@ class FrontEnds {
 
   /// Opens the client ports, and adds their addresses to `addresses`. New connections wait in the
   /// backlog until turn_away() or start() is called. `encryption` must outlive this object.
-  Status listen(asio::io_context& loop, raft::Addresses& addresses, serve::Encryption& encryption);
+  Status listen(asio::io_context& loop, raft::Addresses& addresses, io::Encryption& encryption);
   /// Tells clients that this node is not ready. May be called more than once.
   void turn_away();
   /// Starts to serve clients. Both arguments must exist until close() calls its callback.
@@ -71,12 +71,12 @@ class FrontEnds {
   /// `over_tls` is the protocol's name when it is used over TLS, such as "https". `socket` is the
   /// path of its Unix socket, or empty.
   Status add(const std::string& protocol, const std::string& over_tls, const std::string& socket,
-             serve::Server& server);
+             io::Server& server);
 
   const NodeOptions& options_;
   Monitor& monitor_;
   const std::shared_ptr<access::Guard> guard_;
-  serve::SlowRequests slow_requests_;
+  io::SlowRequests slow_requests_;
   /// A request may take this many round trips more before it counts as slow.
   raft::Micros allowed_round_trips_ = 0;
   /// Set by start().
@@ -91,7 +91,7 @@ class FrontEnds {
   std::function<void()> start_zookeeper_;
   asio::steady_timer zookeeper_timer_;
   /// All enabled servers.
-  std::vector<serve::Server*> servers_;
+  std::vector<io::Server*> servers_;
   bool turned_away_ = false;
 };
 

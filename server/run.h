@@ -45,7 +45,7 @@ struct NodeOptions {
   std::string http_socket;
   std::string redis_socket;
   std::string zookeeper_socket;
-  /// Owner and permissions of the Unix socket files (see serve::UnixEndpoint).
+  /// Owner and permissions of the Unix socket files (see io::UnixEndpoint).
   std::string socket_owner;
   std::uint16_t socket_mode = 0660;
   /// The ZooKeeper super user, who has all permissions: "user:digest", as in an ACL. Empty if there

@@ -76,7 +76,7 @@ std::size_t length_of(std::string_view bytes) {
 
 }  // namespace
 
-Connection::Connection(serve::Connection& connection, Server& owner)
+Connection::Connection(io::Connection& connection, Server& owner)
     : tree::Client(owner.next_number()),
       connection_(connection),
       owner_(owner),
@@ -149,7 +149,7 @@ bool Connection::take_word() {
   return true;
 }
 
-serve::Load Connection::load() const {
+io::Load Connection::load() const {
   const std::size_t first = stage_ == Stage::kEntering || stage_ == Stage::kFourLetterWord ? 1 : 0;
   const std::size_t held = ready_.empty() ? 0 : 1;
   return {queue_.size() + first + held, queued_bytes_ + ready_.size(), !partial_.empty()};
@@ -158,7 +158,7 @@ serve::Load Connection::load() const {
 void Connection::write_ready(std::string& out) {
   // Resume the requests that were waiting for time, or for space in the output buffer.
   advance();
-  if (stage_ != Stage::kServing || owner_.tree().may_send_to(*this)) serve::move_to(out, ready_);
+  if (stage_ != Stage::kServing || owner_.tree().may_send_to(*this)) io::move_to(out, ready_);
 }
 
 std::size_t Connection::message_bytes(std::string_view out) const {
@@ -385,11 +385,11 @@ void Connection::finish_front(tree::Code code) {
   const metrics::Request counted{operation_of(request.op), outcome_of(request.op, code),
                                  request.came};
   owner_.requests(connection_.transport()).answered(counted, now);
-  serve::SlowRequests* slow = owner_.options().slow_requests;
+  io::SlowRequests* slow = owner_.options().slow_requests;
   if (slow != nullptr && slow->is_slow(counted)) {
     slow->log(
         {.counted = counted,
-         .protocol = connection_.transport() == serve::Transport::kTls ? "zookeepers" : "zookeeper",
+         .protocol = connection_.transport() == io::Transport::kTls ? "zookeepers" : "zookeeper",
          .client = connection_.client().address(),
          .subject = {"path", path_of(request.op, request.body)}});
   }

@@ -15,9 +15,9 @@
 #include "base/lifetime.h"
 #include "base/metrics/requests.h"
 #include "net/access/principal.h"
-#include "net/serve/connection.h"
-#include "net/serve/protocol.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/connection.h"
+#include "net/io/protocol.h"
+#include "net/io/slow_requests.h"
 #include "services/tree/client.h"
 #include "services/tree/reader.h"
 #include "services/tree/tree.h"
@@ -36,10 +36,10 @@ class Server;
 /// A read normally blocks later requests, because it may need the disk. But a read of a single
 /// small node can be "deferred": later writes are sent without waiting, and the read is answered
 /// together with the write before it.
-class Connection final : public serve::Protocol, private tree::Client {
+class Connection final : public io::Protocol, private tree::Client {
  public:
   /// `connection` owns this object. `owner` must stay valid until the connection is closed.
-  Connection(serve::Connection& connection, Server& owner);
+  Connection(io::Connection& connection, Server& owner);
   ~Connection() override;
 
   using tree::Client::number;
@@ -72,15 +72,15 @@ class Connection final : public serve::Protocol, private tree::Client {
     bool was_restarted = false;
   };
 
-  // --- serve::Protocol ---------------------------------------------------------------------------
+  // --- io::Protocol ---------------------------------------------------------------------------
   void set_certificate_names(const std::vector<std::string>& names) override;
   bool is_unauthenticated() override { return principal_.is_unauthenticated(); }
   void take(std::string_view& input) override;
-  serve::Load load() const override;
+  io::Load load() const override;
   void write_ready(std::string& out) override;
   std::size_t message_bytes(std::string_view out) const override;
   void note_reading() override;
-  void send_close_reason(serve::Reason) override {}
+  void send_close_reason(io::Reason) override {}
   void release_memory() override;
 
   // --- tree::Client ------------------------------------------------------------------------------
@@ -148,7 +148,7 @@ class Connection final : public serve::Protocol, private tree::Client {
   [[nodiscard]] bool watch(const std::string& path, std::uint8_t kinds);
   bool may_read(const tree::Node& node) const;
 
-  serve::Connection& connection_;
+  io::Connection& connection_;
   Server& owner_;
   /// Created when the connect request arrives, because the server may not have been started yet
   /// when this object is constructed.

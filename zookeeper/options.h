@@ -8,8 +8,8 @@
 #include <string>
 
 #include "net/access/guard.h"
-#include "net/serve/limits.h"
-#include "net/serve/slow_requests.h"
+#include "net/io/limits.h"
+#include "net/io/slow_requests.h"
 
 namespace ticketd::zookeeper {
 
@@ -31,8 +31,8 @@ inline constexpr std::size_t kMultiReadBytesMax = 4 << 20;
 
 /// The connection timeouts are longer than any session timeout. So if a client stops sending or
 /// reading, its session expires before its connection is closed.
-inline serve::Limits default_limits() {
-  serve::Limits limits;
+inline io::Limits default_limits() {
+  io::Limits limits;
   limits.output_bytes = 2 << 20;
   limits.idle_time = limits.stalled_time = std::chrono::seconds(60);
   return limits;
@@ -43,12 +43,12 @@ struct Options {
   std::string host = "127.0.0.1";
   /// 0 chooses a free port.
   std::uint16_t port = 0;
-  serve::Limits limits = default_limits();
+  io::Limits limits = default_limits();
   /// Clients with this identity ("user:digest", as in an ACL) pass every ACL check. Empty if there
   /// is no super user.
   std::string super;
   /// Logs slow requests. Must outlive the server. May be null.
-  serve::SlowRequests* slow_requests = nullptr;
+  io::SlowRequests* slow_requests = nullptr;
   /// The access rules.
   std::shared_ptr<access::Guard> guard = std::make_shared<access::Guard>();
 };

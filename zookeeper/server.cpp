@@ -21,7 +21,7 @@ Result<std::unique_ptr<Server>> Server::open(asio::io_context& loop, Options opt
 }
 
 Server::Server(Sockets sockets, Options options)
-    : serve::Server(std::move(sockets), options.limits), options_(std::move(options)) {
+    : io::Server(std::move(sockets), options.limits), options_(std::move(options)) {
   count({&metrics::kRead, &metrics::kWrite});
 }
 
@@ -30,10 +30,10 @@ void Server::start(tree::Tree& tree, std::function<Role()> role) {
   tree_ = &tree;
   reader_.emplace(tree.host(), tree.listings());
   role_ = std::move(role);
-  serve::Server::start();
+  io::Server::start();
 }
 
-std::unique_ptr<serve::Protocol> Server::make_protocol(serve::Connection& connection) {
+std::unique_ptr<io::Protocol> Server::make_protocol(io::Connection& connection) {
   return std::make_unique<Connection>(connection, *this);
 }
 
@@ -70,7 +70,7 @@ void Server::list_watches(std::shared_ptr<WatchList> list, std::function<void(st
 }
 
 void Server::visit_clients(const std::function<void(const Connection&)>& see) const {
-  visit([&](const serve::Protocol& each) {
+  visit([&](const io::Protocol& each) {
     see(static_cast<const Connection&>(each));  // created by make_protocol()
   });
 }

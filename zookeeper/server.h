@@ -12,7 +12,7 @@
 
 #include "base/lifetime.h"
 #include "base/result.h"
-#include "net/serve/server.h"
+#include "net/io/server.h"
 #include "services/tree/reader.h"
 #include "services/tree/tree.h"
 #include "zookeeper/connection.h"
@@ -24,13 +24,13 @@ namespace ticketd::zookeeper {
 
 /// Serves ZooKeeper clients on one port. Owns their connections. Use only on the event loop's
 /// thread.
-class Server final : public serve::Server {
+class Server final : public io::Server {
  public:
   ~Server() override { abandon(); }
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// Starts to listen (see serve::Server::listen()).
+  /// Starts to listen (see io::Server::listen()).
   static Result<std::unique_ptr<Server>> open(asio::io_context& loop, Options options);
 
   /// Starts to serve. Call this once. `tree` must stay valid until the server is destroyed or
@@ -44,7 +44,7 @@ class Server final : public serve::Server {
   /// Returns the number of a new connection, starting at 1.
   std::uint64_t next_number() { return ++last_number_; }
   Counters& counters() { return counters_; }
-  using serve::Server::requests;
+  using io::Server::requests;
   /// Answers a four-letter command, such as `ruok`. `done` may be called immediately or later.
   void answer_word(std::string_view word, std::function<void(std::string)> done);
   /// Logs why the server has closed a connection.
@@ -59,7 +59,7 @@ class Server final : public serve::Server {
  private:
   Server(Sockets sockets, Options options);
 
-  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& connection) override;
+  std::unique_ptr<io::Protocol> make_protocol(io::Connection& connection) override;
   void list_watches(std::shared_ptr<WatchList> list, std::function<void(std::string)> done);
 
   const Options options_;

@@ -12,7 +12,7 @@
 
 #include "cli/options/command_table.h"
 #include "cli/options/option_row.h"
-#include "net/serve/limits.h"
+#include "net/io/limits.h"
 #include "services/lock/request.h"
 
 namespace ticketd::cli {
@@ -103,7 +103,7 @@ inline constexpr OptionRow kOptions[] = {
      FIELD(node.zookeeper_timeout_max, .least = 1),
      "longest timeout of a ZooKeeper session, at most 3600s"},
     {kNode, "zookeeper_client_connections", 0, "N", nullptr,
-     FIELD(node.zookeeper_connections_of_address, .most = serve::kConnectionsMax),
+     FIELD(node.zookeeper_connections_of_address, .most = io::kConnectionsMax),
      "maximum number of ZooKeeper connections from one address, 0 to 10000; 0 "
      "means no limit [half of all connections]"},
     {kNode, "redis_admin", 0, nullptr, nullptr, FIELD(node.redis_admin),

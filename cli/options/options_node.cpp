@@ -4,7 +4,7 @@
 
 #include "cli/options/option_values.h"
 #include "net/access/file.h"
-#include "net/serve/socket_file.h"
+#include "net/io/socket_file.h"
 #include "server/join/advertised.h"
 #include "server/join/host_advice.h"
 
@@ -176,7 +176,7 @@ void check_node(Values& values) {
 }
 
 void check_files(const Surroundings& surroundings, Values& values) {
-  values.parsed("socket_owner", serve::find_owner(values.fields.node.socket_owner));
+  values.parsed("socket_owner", io::find_owner(values.fields.node.socket_owner));
   const std::string& file = values.fields.node.security.access;
   if (file.empty()) return;
   const std::string content = values.parsed("access", surroundings.read_file(file));

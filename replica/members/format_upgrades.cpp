@@ -6,7 +6,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
-#include "replica/machine/space.h"
+#include "replica/health/space.h"
 
 namespace ticketd::replica {
 

@@ -7,7 +7,7 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/text/times.h"
-#include "replica/machine/space.h"
+#include "replica/health/space.h"
 
 namespace ticketd::replica {
 
@@ -89,7 +89,7 @@ net::StatusReply Report::status() const {
   reply.free_bytes = space.free_bytes;
   reply.space_low = space.low || space.full;
   reply.majority_has_space = majority_has_space(context_, peers_);
-  reply.time_s = machine_.clocks().now_ms() / 1'000;
+  reply.time_s = health_.clocks().now_ms() / 1'000;
   reply.journal_flushes = counters.journal_flushes;
   reply.checkpoints = counters.checkpoints;
   reply.checkpoint_bytes = counters.checkpoint_bytes;
@@ -119,7 +119,7 @@ net::MemberStatus Report::own_status() const {
   status.applied_index = context_.host.state().position().index;
   status.digest = context_.host.state().position().digest;
   services_.describe(status);
-  machine_.describe(status);
+  health_.describe(status);
   status.map_bytes = space.map_bytes;
   status.used_bytes = space.used_bytes;
   status.free_bytes = space.free_bytes;
@@ -148,7 +148,7 @@ void Report::send() {
   for (const raft::Member& member : context_.members().members()) {
     if (member.id != context_.self()) context_.transport.send(member.id, status);
   }
-  machine_.sent(status);
+  health_.sent(status);
   watch_space();
 }
 

@@ -9,8 +9,8 @@
 
 #include "net/wire/status.h"
 #include "replica/context.h"
+#include "replica/health/health.h"
 #include "replica/leader_calls.h"
-#include "replica/machine/machine.h"
 #include "replica/members/peers.h"
 #include "replica/services.h"
 #include "replica/status/cluster_traffic.h"
@@ -26,13 +26,13 @@ namespace ticketd::replica {
 class Report {
  public:
   Report(const Context& context, const Peers& peers, const LeaderCalls& leader,
-         const Services& services, const Verifier& verifier, Machine& machine)
+         const Services& services, const Verifier& verifier, Health& health)
       : context_(context),
         peers_(peers),
         leader_(leader),
         services_(services),
         verifier_(verifier),
-        machine_(machine) {}
+        health_(health) {}
 
   net::StatusReply status() const;
   /// Returns the status that this node reports to the other members.
@@ -64,7 +64,7 @@ class Report {
   const LeaderCalls& leader_;
   const Services& services_;
   const Verifier& verifier_;
-  Machine& machine_;
+  Health& health_;
   ClusterTraffic traffic_;
   SpaceWatch space_watch_;
   /// At the leader: members that were logged as behind.

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "base/result.h"
-#include "net/serve/encryption.h"
+#include "net/io/encryption.h"
 #include "net/tls/context.h"
 #include "server/security/certificate_expiry.h"
 #include "server/security/reloads.h"
@@ -32,7 +32,7 @@ class ClientSecurity {
   void change(const SecurityOptions& options);
 
   /// The current settings, for the servers of client ports.
-  serve::Encryption& encryption() { return encryption_; }
+  io::Encryption& encryption() { return encryption_; }
 
  private:
   Reloads::Load loader(const SecurityOptions& options);
@@ -41,7 +41,7 @@ class ClientSecurity {
   Reloads& reloads_;
   CertificateExpiry& expiry_;
   TrustedAuthorities& authorities_;
-  serve::Encryption encryption_;
+  io::Encryption encryption_;
   SecurityOptions options_;
   /// The active context, or null without TLS. Used only to check a newly loaded certificate against
   /// the current one.

@@ -9,8 +9,8 @@
 #include "base/metrics/page.h"
 #include "http/routes/monitor.h"
 #include "net/access/guard.h"
-#include "net/serve/encryption.h"
-#include "net/serve/server.h"
+#include "net/io/encryption.h"
+#include "net/io/server.h"
 #include "net/tcp_transport.h"
 #include "replica/replica.h"
 #include "server/run.h"
@@ -30,14 +30,14 @@ class Monitor final : public http::Monitor {
   struct FrontEnd {
     /// Name of the protocol in metric labels.
     std::string protocol;
-    const serve::Server* server = nullptr;
-    serve::Transport transport = serve::Transport::kPlain;
+    const io::Server* server = nullptr;
+    io::Transport transport = io::Transport::kPlain;
   };
   /// Keys and certificates.
   struct Security {
     const Reloads* reloads = nullptr;
     const CertificateExpiry* expiry = nullptr;
-    const serve::Encryption* clients = nullptr;
+    const io::Encryption* clients = nullptr;
   };
   /// The parts of the node that exist once it is a member.
   struct Member {

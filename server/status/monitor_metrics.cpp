@@ -184,8 +184,8 @@ void Monitor::write_connection_metrics(metrics::Page& page) const {
               "Client connections rejected because of a limit, or because TLS was missing, "
               "unexpected or failed.");
   for (const auto& [protocol, server, transport] : front_ends_) {
-    if (transport == serve::Transport::kTls) continue;  // count each port only once
-    const serve::Server::Refusals& refusals = server->refusals();
+    if (transport == io::Transport::kTls) continue;  // count each port only once
+    const io::Server::Refusals& refusals = server->refusals();
     page.value({{"protocol", protocol}, {"reason", "limit"}}, refusals.above_limit);
     page.value({{"protocol", protocol}, {"reason", "address_limit"}},
                refusals.above_limit_of_address);

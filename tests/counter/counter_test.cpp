@@ -129,16 +129,16 @@ struct Web {
   /// Returns the status code and the body, as in "200 5".
   std::string ask(const std::string& target, const std::string& body = "",
                   const std::string& headers = "") {
-    serve::testing::Client client(loop, server->port());
+    io::testing::Client client(loop, server->port());
     client.send(http::last_request(target, headers, body));
-    REQUIRE(serve::testing::run_until(loop, [&] {
+    REQUIRE(io::testing::run_until(loop, [&] {
       cluster.world.run_for(1'000);
       return client.ended;
     }));
     return http::status_of(client.received).substr(0, 4) + http::body_of(client.received);
   }
   std::uint64_t counted(const metrics::Operation& operation, metrics::Outcome outcome) const {
-    const auto& rows = std::as_const(*server).requests(serve::Transport::kPlain).rows();
+    const auto& rows = std::as_const(*server).requests(io::Transport::kPlain).rows();
     const auto row = std::ranges::find(rows, &operation, &metrics::Requests::Row::operation);
     REQUIRE((row != rows.end()));
     return row->count(outcome);

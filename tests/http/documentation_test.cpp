@@ -72,11 +72,11 @@ TEST_CASE("the docs list every status with its reason phrase") {
 TEST_CASE("docs/reference/http.md lists every limit with its value") {
   const std::string text = page();
   const MessageLimits message;
-  const serve::Limits limits = Options().limits;
+  const io::Limits limits = Options().limits;
   CHECK(limit(text, "request line and headers") == bytes(message.header_bytes));
   CHECK(limit(text, "body") == bytes(message.body_bytes));
   CHECK(limit(text, "the body of a batch") == bytes(message.batch_bytes));
-  CHECK(limit(text, "all large batches that are arriving") == bytes(serve::Budget().free_bytes));
+  CHECK(limit(text, "all large batches that are arriving") == bytes(io::Budget().free_bytes));
   CHECK(limit(text, "time to receive a request") == seconds(limits.request_time));
   CHECK(limit(text, "time without a request") == seconds(limits.idle_time));
   CHECK(limit(text, "time in which the client reads nothing of a response") ==

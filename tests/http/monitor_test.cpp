@@ -121,7 +121,7 @@ TEST_CASE_FIXTURE(ServerFixture, "monitoring works when the connection limit is 
 
 TEST_CASE_FIXTURE(ServerFixture, "requests for sequences are counted by outcome") {
   start();
-  const auto requests = [&] { return std::as_const(*server).requests(serve::Transport::kPlain); };
+  const auto requests = [&] { return std::as_const(*server).requests(io::Transport::kPlain); };
   exchange(kPostAndClose);
   exchange(last_request("POST /?count=0"));
   exchange(get("/seq/a"));
@@ -153,7 +153,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a request's duration is measured until its res
   service.waiting.front()(ticket::Done{.first = 1, .count = 1});
   service.waiting.clear();
   REQUIRE(client->wait_for("\r\n\r\n1"));
-  metrics::Requests requests = std::as_const(*server).requests(serve::Transport::kPlain);
+  metrics::Requests requests = std::as_const(*server).requests(io::Transport::kPlain);
   CHECK(requests.of(&metrics::kTake).durations.sum() >= 20ms);
 }
 

@@ -14,15 +14,15 @@
 
 #include "http/routes/tickets.h"
 #include "http/server.h"
-#include "tests/net/serve/client.h"
+#include "tests/net/io/client.h"
 #include "tests/services/ticket/fake_service.h"
 
 namespace ticketd::http {
 
 using namespace std::chrono_literals;
-using serve::testing::Client;
-using serve::testing::kDeadline;
-using serve::testing::run_until;
+using io::testing::Client;
+using io::testing::kDeadline;
+using io::testing::run_until;
 using ticket::testing::FakeService;
 
 /// A request after which the server closes the connection. `headers` must include their line ends.

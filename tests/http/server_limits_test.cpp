@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "http/connection.h"
-#include "net/serve/listener.h"
+#include "net/io/listener.h"
 #include "tests/http/server_fixture.h"
 
 namespace ticketd::http {
@@ -137,10 +137,10 @@ TEST_CASE_FIXTURE(
 }
 
 /// A connection that the test owns, so that it can see the output buffer.
-class OneConnection final : public serve::Connection::Owner {
+class OneConnection final : public io::Connection::Owner {
  public:
-  OneConnection(asio::io_context& loop, serve::Limits limits)
-      : client(loop), loop_(loop), ready_set_(*serve::ReadySet::open(loop)) {
+  OneConnection(asio::io_context& loop, io::Limits limits)
+      : client(loop), loop_(loop), ready_set_(*io::ReadySet::open(loop)) {
     options_.limits = limits;
     options_.server = "s";
     server_ = *Server::open(loop, options_, monitor_);
@@ -154,7 +154,7 @@ class OneConnection final : public serve::Connection::Owner {
     served.set_option(asio::socket_base::send_buffer_size(16 * 1024));
     served.non_blocking(true);
     ready_set_->start();
-    connection = std::make_shared<serve::Connection>(std::move(served), *this);
+    connection = std::make_shared<io::Connection>(std::move(served), *this);
     connection->serve();
   }
   ~OneConnection() {
@@ -163,27 +163,27 @@ class OneConnection final : public serve::Connection::Owner {
   }
 
   bool is_crowded() const override { return false; }
-  std::unique_ptr<serve::Protocol> make_protocol(serve::Connection& made) override {
+  std::unique_ptr<io::Protocol> make_protocol(io::Connection& made) override {
     return std::make_unique<Connection>(made, *server_);
   }
-  const serve::Limits& limits() const override { return options_.limits; }
+  const io::Limits& limits() const override { return options_.limits; }
   std::span<char> read_buffer() override { return buffer_; }
-  serve::ReadySet& ready_set() override { return *ready_set_; }
-  serve::Encryption* encryption() override { return nullptr; }
-  void on_tls_rejected(const serve::Connection&, const std::string&) override {}
-  void resume_later(std::shared_ptr<serve::Connection> later) override {
+  io::ReadySet& ready_set() override { return *ready_set_; }
+  io::Encryption* encryption() override { return nullptr; }
+  void on_tls_rejected(const io::Connection&, const std::string&) override {}
+  void resume_later(std::shared_ptr<io::Connection> later) override {
     asio::post(loop_, [later] { later->resume(); });
   }
   bool is_slice_over() const override { return false; }
-  void closed(serve::Connection&) override { was_closed = true; }
+  void closed(io::Connection&) override { was_closed = true; }
 
   bool was_closed = false;
-  std::shared_ptr<serve::Connection> connection;
+  std::shared_ptr<io::Connection> connection;
   asio::ip::tcp::socket client;
 
  private:
   asio::io_context& loop_;
-  const std::shared_ptr<serve::ReadySet> ready_set_;
+  const std::shared_ptr<io::ReadySet> ready_set_;
   Options options_;
   FakeService service_;
   FakeMonitor monitor_;
@@ -323,9 +323,9 @@ int serve_out_of_descriptors() {
 
   const auto began = std::chrono::steady_clock::now();
   std::size_t handlers = 0;
-  while (std::chrono::steady_clock::now() - began < 5 * serve::kAcceptPause) {
+  while (std::chrono::steady_clock::now() - began < 5 * io::kAcceptPause) {
     loop.restart();
-    handlers += loop.run_one_for(serve::kAcceptPause);
+    handlers += loop.run_one_for(io::kAcceptPause);
   }
   if (server->connections() != 0) return 3;
   if (handlers > 40) return 4;

@@ -67,9 +67,9 @@ class Layers(unittest.TestCase):
     def test_front_ends_depend_only_on_their_own_services(self):
         self.assertLessEqual({"services/ticket", "services/tree", "services/lock"}, layers.SERVICES)
         for front_end in ("http", "redis"):
-            self.assertEqual({"net/access", "base", "base/metrics", "net/serve", "services",
+            self.assertEqual({"net/access", "base", "base/metrics", "net/io", "services",
                               *layers.SERVICES} - {"services/tree"}, layers.ALLOWED[front_end])
-        self.assertEqual({"base", "base/metrics", "net/tls"}, layers.ALLOWED["net/serve"])
+        self.assertEqual({"base", "base/metrics", "net/tls"}, layers.ALLOWED["net/io"])
         self.assertEqual({"base", "base/metrics", "raft", "services"}, layers.ALLOWED["store"])
         self.assertNotIn("store", layers.ALLOWED["net"])
         self.assertEqual({"base"}, layers.ALLOWED["raft"])

@@ -60,7 +60,7 @@ struct Bench {
   }
 
   asio::io_context loop{1};
-  std::shared_ptr<serve::ReadySet> ready_set = *serve::ReadySet::open(loop);
+  std::shared_ptr<io::ReadySet> ready_set = *io::ReadySet::open(loop);
   BareListener listener;
   std::shared_ptr<Handler> handler = std::make_shared<Handler>();
   std::shared_ptr<Connection> connection;

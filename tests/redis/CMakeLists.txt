@@ -17,7 +17,7 @@ ticketd_test(redis GROUP protocol
     server_services_test.cpp
     server_tickets_test.cpp
     server_transactions_test.cpp
-  LINKS redis lock serve ticket rapidcheck::rapidcheck)
+  LINKS redis lock io ticket rapidcheck::rapidcheck)
 
 ticketd_test(redis_without_lua
   SOURCES without_lua_test.cpp ${PROJECT_SOURCE_DIR}/redis/lua/interpreter_without_lua.cpp

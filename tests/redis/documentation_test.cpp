@@ -54,7 +54,7 @@ TEST_CASE("docs/reference/redis.md lists the error replies that clients recogniz
 TEST_CASE("docs/reference/redis.md lists every limit with its value") {
   const std::string text = page();
   const Options options;
-  const serve::Limits& limits = options.limits;
+  const io::Limits& limits = options.limits;
   CHECK(limit(text, "arguments of a request, including its command") ==
         std::to_string(options.request.arguments));
   CHECK(limit(text, "an argument") == bytes(options.request.argument_bytes));

@@ -15,14 +15,14 @@
 
 #include "redis/commands.h"  // before kTicket, which CommandId::kTicket would otherwise shadow
 #include "redis/server.h"
-#include "tests/net/serve/client.h"
+#include "tests/net/io/client.h"
 #include "tests/services/ticket/fake_service.h"
 
 namespace ticketd::redis {
 
 using namespace std::chrono_literals;
-using serve::testing::Client;
-using serve::testing::run_until;
+using io::testing::Client;
+using io::testing::run_until;
 using ticket::testing::FakeService;
 
 /// Returns a cluster of three members. The first one is this node, which leads.
@@ -108,7 +108,7 @@ struct ServerFixture {
     server->start(service, operations, transact, series_api);
   }
   /// Starts the server with these limits for its connections.
-  void start_limited(const serve::Limits& limits) {
+  void start_limited(const io::Limits& limits) {
     Options options;
     options.limits = limits;
     start(std::move(options));

@@ -35,7 +35,7 @@ TEST_CASE_FIXTURE(
     "the metrics count each ticket request, even if it was combined with identical ones") {
   using metrics::Outcome;
   start();
-  const auto requests = [&] { return std::as_const(*server).requests(serve::Transport::kPlain); };
+  const auto requests = [&] { return std::as_const(*server).requests(io::Transport::kPlain); };
   const auto takes = [&](Outcome outcome) { return requests().of(&metrics::kTake).count(outcome); };
   exchange(repeated(kTicket, 5) + "PING\r\nTICKET.GET a\r\nTICKET a COUNT x\r\n");
   CHECK(takes(Outcome::kDone) == 5);

@@ -14,7 +14,7 @@ ticketd_test(replica GROUP replica SLOW_CASES COSTLY
           applier_test.cpp distance_test.cpp handover_test.cpp link_trial_test.cpp
           replica_batches_test.cpp search_test.cpp
           debug_log_test.cpp preconditions_test.cpp
-          machine_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
+          health_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 
 ticketd_test(replica_models GROUP replica COSTLY

@@ -1,4 +1,4 @@
-#include "replica/tickets/duplicate_filter.h"
+#include "replica/forwarding/duplicate_filter.h"
 
 #include <doctest/doctest.h>
 

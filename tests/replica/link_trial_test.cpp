@@ -1,5 +1,5 @@
 // When followers replace a leader whose network is slow.
-#include "replica/machine/link_trial.h"
+#include "replica/health/link_trial.h"
 
 #include <doctest/doctest.h>
 

@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "replica/tickets/forwarder.h"
-#include "replica/tickets/slot_pool.h"
+#include "replica/forwarding/forwarder.h"
+#include "replica/forwarding/slot_pool.h"
 #include "tests/death.h"
 #include "tests/replica/cluster.h"
 

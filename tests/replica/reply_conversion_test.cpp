@@ -1,4 +1,4 @@
-#include "replica/tickets/reply_conversion.h"
+#include "replica/forwarding/reply_conversion.h"
 
 #include <doctest/doctest.h>
 

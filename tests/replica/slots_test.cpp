@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "replica/tickets/slot_pool.h"
+#include "replica/forwarding/slot_pool.h"
 
 namespace ticketd::replica {
 namespace {

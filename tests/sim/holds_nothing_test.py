@@ -19,10 +19,10 @@ FIELD = re.compile(r"(?m)^  (?!return)(\w[^;=\n]*[\w>])\s+(\w+_)(?: =.*|\{.*)?;"
 EXEMPT = {
     "replica/applier.h:may_decode_": "a budget that refills",
     "replica/backups.h:in_use_": "expires at the next backup",
-    "replica/machine/disk_watch.h:slowest_checkpoint_": "an estimate",
+    "replica/health/disk_watch.h:slowest_checkpoint_": "an estimate",
     "replica/members/member_book.h:digests_": "a history of limited length",
     "replica/status/entry_latency.h:entries_": "keeps lost entries until their index is applied",
-    "replica/tickets/duplicate_filter.h:askers_": "a history of limited length",
+    "replica/forwarding/duplicate_filter.h:askers_": "a history of limited length",
     "services/batch_delay.h:missing_": "an estimate",
     "services/in_flight.h:spare_": "memory for reuse",
     "services/lock/table.h:waiting_": "compared with the model of locks",

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/net/serve/client.h"
+#include "tests/net/io/client.h"
 #include "tests/replica/cluster.h"
 #include "zookeeper/jute/message.h"
 #include "zookeeper/jute/op.h"
@@ -25,7 +25,7 @@ namespace ticketd::zookeeper::testing {
 using jute::Op;
 
 struct Members : replica::testing::Cluster {
-  explicit Members(std::uint64_t count, const serve::Limits& limits = Options().limits) {
+  explicit Members(std::uint64_t count, const io::Limits& limits = Options().limits) {
     tree = {.serves = true,
             .random = [this] { return ++last_random_; },
             .wall_clock_ms = [this] { return world.now().value / 1'000; }};
@@ -199,7 +199,7 @@ class Client {
   }
 
   Members& members_;
-  serve::testing::Client client_;
+  io::testing::Client client_;
   std::int32_t xid_ = 0;
   std::string password_;
 };

@@ -226,8 +226,7 @@ TEST_CASE("a deferred read returns no data if the client loses its permission wh
   const std::int32_t read = client.send(Op::kGetData, "/a");
   client.set("/a", "second");
   // Neither write is committed, because virtual time does not advance here.
-  REQUIRE(
-      serve::testing::run_until(members.loop, [&] { return tree.request_counts().waiting == 2; }));
+  REQUIRE(io::testing::run_until(members.loop, [&] { return tree.request_counts().waiting == 2; }));
   options.guard->install(*access::parse_rules("* - observe", "file"));
   while (const auto message = client.receive()) REQUIRE(message->xid != read);
 }
@@ -238,22 +237,21 @@ TEST_CASE("only a limited number of reads are deferred, and reads of large nodes
 }
 
 TEST_CASE("the pending requests of a connection are limited by number and by bytes") {
-  serve::Limits limits = Options().limits;
+  io::Limits limits = Options().limits;
   SUBCASE("by number") { limits.pipeline = 3; }
   SUBCASE("by bytes") { limits.output_bytes = 2'500; }
   testing::Members members(1, limits);
   const tree::Tree& tree = members.at(1).services->tree;
   Client client(members, 1);
   for (int i = 0; i < 5; ++i) client.set("/", std::string(1'000, 'd'));
-  REQUIRE(
-      serve::testing::run_until(members.loop, [&] { return tree.request_counts().waiting >= 3; }));
+  REQUIRE(io::testing::run_until(members.loop, [&] { return tree.request_counts().waiting >= 3; }));
   members.loop.poll();
   CHECK(tree.request_counts().waiting == 3);
   for (std::int32_t xid = 1; xid <= 5; ++xid) CHECK(client.error_of(xid) == 0);
 }
 
 TEST_CASE("no read is deferred while a connection has too many unsent bytes") {
-  serve::Limits limits = Options().limits;
+  io::Limits limits = Options().limits;
   limits.output_bytes = tree::kInlineDataMax;
   testing::Members members(1, limits);
   const tree::Tree& tree = members.at(1).services->tree;
@@ -265,8 +263,7 @@ TEST_CASE("no read is deferred while a connection has too many unsent bytes") {
   client.create("/b");
   client.send(Op::kPing, "");
   client.create("/c");
-  REQUIRE(
-      serve::testing::run_until(members.loop, [&] { return tree.request_counts().waiting == 1; }));
+  REQUIRE(io::testing::run_until(members.loop, [&] { return tree.request_counts().waiting == 1; }));
   members.loop.poll();
   members.world.run_for(100'000);  // without the event loop, which would send the answers
   CHECK(tree.totals().nodes <= before + 2);

@@ -268,7 +268,7 @@ TEST_CASE_FIXTURE(One, "the reads of a multi-read request fail once its results 
     out.i32(-1);
   });
   // Virtual time stands still, so that the session outlasts the transfer.
-  REQUIRE(serve::testing::run_until(loop, [&] { return client.has_whole_message(); }));
+  REQUIRE(io::testing::run_until(loop, [&] { return client.has_whole_message(); }));
   CHECK(client.receive().value().body.size() / kDataBytes == kFitting);
 }
 

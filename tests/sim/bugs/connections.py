@@ -17,15 +17,15 @@ BUGS = (
         test=CREDENTIALS_TEST),
     Bug("one-deadline-for-a-pipeline",
         "the time for a request runs on if the next one begins in the same packet", (
-            Edit("net/serve/connection.cpp", "  idle_since_.reset();\n  request_began_.reset();",
+            Edit("net/io/connection.cpp", "  idle_since_.reset();\n  request_began_.reset();",
                  "  idle_since_.reset();"),), test=TIMEOUTS_TEST),
     Bug("busy-client-need-not-authenticate", "a partial request suspends the time to log in", (
-        Edit("net/serve/connection_timeouts.cpp", "} else if (!full_since && protocol_",
+        Edit("net/io/connection_timeouts.cpp", "} else if (!full_since && protocol_",
              "} else if (!request_began_ && !full_since && protocol_"),), test=TIMEOUTS_TEST),
     Bug("slow-reader-taken-for-stalled", "only an empty send buffer counts as progress", (
-        Edit("net/serve/socket.cpp", "  full_since_ = now;\n", ""),), test=TIMEOUTS_TEST),
+        Edit("net/io/socket.cpp", "  full_since_ = now;\n", ""),), test=TIMEOUTS_TEST),
     Bug("stalled-reader-kept", "a client that reads nothing counts as reading", (
-        Edit("net/serve/socket.cpp", "if (unacknowledged_ >= before) return false;",
+        Edit("net/io/socket.cpp", "if (unacknowledged_ >= before) return false;",
              "if (unacknowledged_ > before) return false;"),), test=TIMEOUTS_TEST),
     Bug("new-key-locks-out-tokens", "a new cluster key drops the certificate for commands", (
         Edit("server/security/peer_security.cpp", "    security.callers = now_.callers;\n", ""),),
@@ -41,7 +41,7 @@ BUGS = (
              "groups_.try_emplace(group, Group{std::move(files), std::move(load), {}, {}});"),),
         test=CREDENTIALS_TEST),
     Bug("each-byte-extends-a-handshake", "only the last pause of a TLS handshake counts", (
-        Edit("net/serve/secure_socket.cpp", "return tls_->waited + (", "return ("),),
+        Edit("net/io/secure_socket.cpp", "return tls_->waited + (", "return ("),),
         test=TIMEOUTS_TEST),
     Bug("each-byte-extends-a-hello", "only the last pause of a peer's handshake counts", (
         Edit("net/session.cpp", "now - accepted_at_ >=", "now - connection_->last_heard() >="),),

@@ -21,7 +21,7 @@ BUGS = (
         Edit("raft/state.cpp", "  ENSURE_LE(now, to);\n  now = to;",
              "  now = Time(to.value % (std::uint64_t{1000} << 32));"),)),
     Bug("disk-tested-only-when-ready", "a leader tests its disk only after its first commit", (
-        Edit("replica/machine/machine.cpp", "  disk_.expire(now);\n",
+        Edit("replica/health/health.cpp", "  disk_.expire(now);\n",
              "  if (context_.node.ready_to_serve() || !context_.host.leads()) disk_.expire(now);\n"
              ),), mix("hung-disk,crashes")),
     Bug("vote-not-saved", "the term is saved without the vote", (
@@ -95,7 +95,7 @@ BUGS = (
     Bug("hung-disk-leads-on", "a leader does not step down when its disk hangs", (
         Edit("raft/clock.cpp", "  if (disk_hangs || disk_lags()) {\n", "  if (false) {\n"),)),
     Bug("idle-disk-trusted", "a leader with nothing to write does not notice that its disk hangs", (
-        Edit("replica/machine/disk_watch.cpp", "saving_since_, pinging_since_}",
+        Edit("replica/health/disk_watch.cpp", "saving_since_, pinging_since_}",
              "saving_since_}"),)),
     Bug("slow-disk-leads-on", "a leader stays although each of its saves holds up the others", (
         Edit("raft/disk_lag.h", "      lagged_ += now - *since_;\n", ""),),

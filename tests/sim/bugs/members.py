@@ -159,7 +159,7 @@ BUGS = (
              "  if (const auto silent = view.silent_one()) {\n",
              "  if (const auto silent = view.silent_one(); silent && place > 0) {\n"),), FOUNDING),
     Bug("dead-voter-has-space", "a dead voter counts toward the majority that has space", (
-        Edit("replica/machine/space.cpp", "!member.voter || !peers.is_present(member.id)",
+        Edit("replica/health/space.cpp", "!member.voter || !peers.is_present(member.id)",
              "!member.voter"),), test="test_replica"),
     Bug("wrong-list-never-forgiven", "the time for a wrong list runs on while it is right", (
         Edit("server/join/list_entry.cpp",

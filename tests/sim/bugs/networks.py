@@ -12,19 +12,19 @@ BUGS = (
         Edit("raft/node.cpp", "state_->receiving(from);", ""),
         ), THIN),
     Bug("slow-leader-is-never-doubted", "a leader with a thin link stays", (
-        Edit("replica/machine/link_trial.cpp", "run_ && has_leader_failed(now)", "false"),
+        Edit("replica/health/link_trial.cpp", "run_ && has_leader_failed(now)", "false"),
         ), THIN),
     Bug("doubts-depose-nobody", "a leader that gets no large requests stays", (
-        Edit("replica/machine/link_trial.cpp", "doubts && does_majority_doubt()", "false"),
+        Edit("replica/health/link_trial.cpp", "doubts && does_majority_doubt()", "false"),
         ), WRONG_MTU),
     Bug("links-are-not-compared", "a leader is deposed although all links are as thin", (
-        Edit("replica/machine/link_trial.cpp", "kSlowerLinkFactor * ", "0 * "),
+        Edit("replica/health/link_trial.cpp", "kSlowerLinkFactor * ", "0 * "),
         ), THIN),
     Bug("far-leader-stays", "a leader never hands over to a nearer voter", (
-        Edit("replica/machine/machine.cpp", "now >= *too_far_at_", "false"),
+        Edit("replica/health/health.cpp", "now >= *too_far_at_", "false"),
         ), FAR),
     Bug("dead-link-still-counts", "a far leader hands over to a voter without a majority", (
-        Edit("replica/machine/ranking.cpp", "!link->is_down", "true"),
+        Edit("replica/health/ranking.cpp", "!link->is_down", "true"),
         ), mix("distances,partitions,crashes", nodes=5, operations=50)),
     Bug("appointment-is-forgotten", "a far leader hands over although an operator chose it", (
         Edit("raft/transfer.cpp", "request.by_operator", "false"),

@@ -47,10 +47,10 @@ BUGS = (
         Edit("replica/applier.cpp", "bytes_ahead > kDecodedBytesMax", "false"),
         ), test="test_replica"),
     Bug("search-for-leader-stays-counted", "after one election, all tickets take the slow path", (
-        Edit("replica/tickets/tickets.cpp", "if (alive) --finding_leader_;", ""),
+        Edit("replica/forwarding/tickets.cpp", "if (alive) --finding_leader_;", ""),
         ), options=("--faults", "crashes", "--nodes", "3")),
     Bug("first-slot-is-never-freed", "a slot for pending requests leaks", (
-        Edit("replica/tickets/slot_pool.h", "free_.push_back(slot);",
+        Edit("replica/forwarding/slot_pool.h", "free_.push_back(slot);",
              "if (slot != 0) free_.push_back(slot);"),
         ), options=("--faults", "crashes", "--nodes", "3")),
     Bug("malformed-batch-keeps-its-memory",

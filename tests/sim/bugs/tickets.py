@@ -5,23 +5,23 @@ from .options import TRUNCATIONS, mix
 
 BUGS = (
     Bug("forwarded-reads-refused", "a follower refuses reads that it should forward", (
-        Edit("replica/tickets/tickets.cpp",
+        Edit("replica/forwarding/tickets.cpp",
              "  const auto* lookup = ",
              "  if (!replica_.leads()) {\n"
              "    return then(services::Refusal{services::Reason::kNoLeader, \"ask it\"});\n"
              "  }\n  const auto* lookup = "),)),
     Bug("change-of-another-term",
         "a leader executes a change that was sent to the previous leader", (
-        Edit("replica/tickets/tickets.cpp",
+        Edit("replica/forwarding/tickets.cpp",
              "  if (call.id.term != replica_.node().current_term()) {",
              "  if (false) {"),
         Edit("replica/leader_calls.cpp", " || forward->id.term != term) {", ") {"),),
         test="test_replica"),
     Bug("forwarded-change-forgotten", "a leader forgets a forwarded change once it has answered", (
-        Edit("replica/tickets/duplicate_filter.cpp",
+        Edit("replica/forwarding/duplicate_filter.cpp",
              "call->second.reply = reply;", "asker->calls.erase(call);"),)),
     Bug("forwarded-run-shared", "clients whose requests were forwarded as one run get one number", (
-        Edit("replica/tickets/forwarder.cpp",
+        Edit("replica/forwarding/forwarder.cpp",
              "done->first + offset * done->count", "done->first"),)),
     Bug("repeated-key-not-done",
         "a request with a key is reported as failed, although its first attempt may have succeeded",
@@ -32,7 +32,7 @@ BUGS = (
             Edit("replica/leader_calls.cpp", "pending.idempotent && forwarded != nullptr",
                  "!pending.idempotent && forwarded != nullptr"),), test="test_replica"),
     Bug("replay-not-said", "a forwarded request loses the mark that its answer is a replay", (
-        Edit("replica/tickets/reply_conversion.cpp",
+        Edit("replica/forwarding/reply_conversion.cpp",
              "net::ChangeReply{done.first, done.count, done.replayed, done.times};",
              "net::ChangeReply{done.first, done.count, false, done.times};"),)),
     Bug("key-not-remembered", "a request with a known idempotency key is executed again", (
@@ -87,7 +87,7 @@ BUGS = (
                  "open_.erase(open);\n"),)),
     Bug("run-share-off-by-one",
         "a forwarded take gets a number from beyond the end of its sequence", (
-            Edit("replica/tickets/forwarder.cpp", "offset >= done->times",
+            Edit("replica/forwarding/forwarder.cpp", "offset >= done->times",
                  "offset > done->times"),),
         test="test_replica"),
     Bug("transaction-that-reads-first-ignores-space",

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "replica/replica.h"
-#include "replica/tickets/reply_conversion.h"
+#include "replica/forwarding/reply_conversion.h"
 #include "services/ticket/api.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"

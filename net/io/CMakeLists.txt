@@ -1,0 +1,9 @@
+# A library of its own, because the check of the options needs nothing else from this folder.
+ticketd_library(socket_file
+  SOURCES socket_file.cpp
+  LINKS base)
+
+ticketd_library(io
+  SOURCES connection.cpp connection_timeouts.cpp listener.cpp ready_set.cpp secure_socket.cpp
+          server.cpp slow_requests.cpp socket.cpp
+  LINKS base metrics socket_file tls Asio::Asio)
