@@ -1,10 +1,9 @@
 #pragma once
 
-#include <optional>
+#include <expected>
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "base/check.h"
 
@@ -15,34 +14,36 @@ struct Error {
   std::string message;
   /// True if stored data is damaged, so that only another copy can help.
   bool is_damage = false;
+
+  friend const std::string& to_string(const Error& error) { return error.message; }
 };
 
-/// A value or an Error. Both convert implicitly:
+/// A std::expected to which a value and an error both convert implicitly:
 ///
 ///   Result<int> parse(std::string_view text) {
 ///     if (text.empty()) return Error{"the number is empty"};
 ///     return 17;
 ///   }
 ///
-/// value(), * and -> require ok(); error() requires !ok().
-template <class T>
-class [[nodiscard]] Result {
-  static_assert(!std::is_same_v<std::remove_cv_t<T>, Error> && !std::is_reference_v<T>);
+/// value(), * and -> require ok(); error() requires !ok(). Otherwise they abort, in every build.
+template <class T, class E = Error>
+class [[nodiscard]] Result : public std::expected<T, E> {
+  static_assert(!std::is_same_v<std::remove_cv_t<T>, E>);
+  using Expected = std::expected<T, E>;
 
  public:
-  Result(T value) : content_(std::in_place_index<0>, std::move(value)) {}
-  Result(Error error) : content_(std::in_place_index<1>, std::move(error)) {}
+  Result(T value) : Expected(std::in_place, std::move(value)) {}
+  Result(E error) : Expected(std::unexpect, std::move(error)) {}
 
-  bool ok() const { return content_.index() == 0; }
-  explicit operator bool() const { return ok(); }
+  bool ok() const { return this->has_value(); }
 
   T& value() & {
-    ENSURE_MSG(ok(), error().message);
-    return *std::get_if<0>(&content_);
+    ENSURE_MSG(ok(), to_string(error()));
+    return Expected::operator*();
   }
   const T& value() const& {
-    ENSURE_MSG(ok(), error().message);
-    return *std::get_if<0>(&content_);
+    ENSURE_MSG(ok(), to_string(error()));
+    return Expected::operator*();
   }
   T&& value() && { return std::move(value()); }
 
@@ -52,40 +53,33 @@ class [[nodiscard]] Result {
   T* operator->() { return &value(); }
   const T* operator->() const { return &value(); }
 
-  const Error& error() const& {
+  const E& error() const& {
     ENSURE(!ok());
-    return *std::get_if<1>(&content_);
+    return Expected::error();
   }
-  Error&& error() && {
+  E&& error() && {
     ENSURE(!ok());
-    return std::move(*std::get_if<1>(&content_));
+    return std::move(Expected::error());
   }
-
- private:
-  std::variant<T, Error> content_;
 };
 
 /// Success or an Error. `return {};` means success.
 template <>
-class [[nodiscard]] Result<void> {
+class [[nodiscard]] Result<void> : public std::expected<void, Error> {
  public:
   Result() = default;
-  Result(Error error) : error_(std::move(error)) {}
+  Result(Error error) : expected(std::unexpect, std::move(error)) {}
 
-  bool ok() const { return !error_.has_value(); }
-  explicit operator bool() const { return ok(); }
+  bool ok() const { return has_value(); }
 
   const Error& error() const& {
     ENSURE(!ok());
-    return *error_;
+    return expected::error();
   }
   Error&& error() && {
     ENSURE(!ok());
-    return std::move(*error_);
+    return std::move(expected::error());
   }
-
- private:
-  std::optional<Error> error_;
 };
 
 using Status = Result<void>;

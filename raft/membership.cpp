@@ -105,7 +105,7 @@ Answer<Node::Admitted> Node::State::add_learner(Member member, bool replace) {
   member.voter = false;
   const MemberId id = member.id;
   const Answer<Proposed> proposed = change_configuration(next.with(std::move(member)));
-  return proposed ? Answer<Admitted>(Admitted{id, *proposed}) : proposed.refusal();
+  return proposed ? Answer<Admitted>(Admitted{id, *proposed}) : proposed.error();
 }
 
 /// Marks a permanent learner for promotion.
@@ -116,7 +116,7 @@ Answer<Node::Admitted> Node::State::promote(Member learner) {
   const MemberId id = learner.id;
   learner.promote = true;
   const Answer<Proposed> proposed = change_configuration(configuration().with(std::move(learner)));
-  return proposed ? Answer<Admitted>(Admitted{id, *proposed}) : proposed.refusal();
+  return proposed ? Answer<Admitted>(Admitted{id, *proposed}) : proposed.error();
 }
 
 /// Returns the id of a member that was admitted earlier. An uncommitted admission could still be

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/result.h"
 #include "raft/configuration.h"
 #include "raft/distances.h"
 #include "raft/options.h"
@@ -55,21 +56,9 @@ struct Proposed {
   Term term;
 };
 
-/// Either a value or the reason for a refusal, like a Result whose error is a Refusal.
+/// A value, or the reason for a refusal.
 template <class T>
-class Answer {
- public:
-  Answer(T value) : value_(std::move(value)) {}   // NOLINT: implicit on purpose
-  Answer(Refusal refusal) : refusal_(refusal) {}  // NOLINT: implicit on purpose
-  explicit operator bool() const { return value_.has_value(); }
-  const T& operator*() const { return *value_; }
-  const T* operator->() const { return &*value_; }
-  Refusal refusal() const { return refusal_; }
-
- private:
-  std::optional<T> value_;
-  Refusal refusal_ = Refusal::kNotLeader;
-};
+using Answer = Result<T, Refusal>;
 
 /// What a leader knows about one follower.
 struct FollowerStatus {

@@ -114,7 +114,7 @@ Result<services::LogPosition> Replica::propose(std::string command) {
   if (std::string old = upgrades_.why_unwritable(); !old.empty()) return Error{std::move(old)};
   const raft::Time now = context_.now();
   const auto proposed = node_.propose(now, std::move(command));
-  if (!proposed) return Error{to_string(proposed.refusal())};
+  if (!proposed) return Error{to_string(proposed.error())};
   const services::LogPosition log_position{proposed->index, proposed->term};
   entry_latency_.proposed(log_position, now);
   return log_position;
@@ -329,7 +329,7 @@ void Replica::commit_for_keep(const std::string& command, const net::Responder& 
   }
   if (waits_.refuse(respond)) return;
   const auto proposed = node_.propose(now(), command);
-  if (!proposed) return respond(leader_calls_.refusal(proposed.refusal(), context_.self().node));
+  if (!proposed) return respond(leader_calls_.refusal(proposed.error(), context_.self().node));
   const auto is_own_entry = [this, term = proposed->term] { return node_.current_term() == term; };
   waits_.confirm(proposed->index, is_own_entry, "", "the entry", request_timeout(), respond);
 }

@@ -136,7 +136,7 @@ void FormatUpgrades::answer(const net::UpgradeCall&, const net::Responder& respo
   }
   if (waits_.refuse(respond)) return;
   const auto proposed = context_.node.raise_log_format(context_.now(), format);
-  if (!proposed) return respond(leader_.refusal(proposed.refusal(), context_.self().node));
+  if (!proposed) return respond(leader_.refusal(proposed.error(), context_.self().node));
   const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
   logger::info("activating log format {}", format);
   const auto in_force_here = [this, format] {

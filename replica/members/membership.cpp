@@ -82,7 +82,7 @@ void Membership::answer(const net::JoinCall& call, const net::Responder& respond
   joiner.join_token = call.join_token;
   joiner.addresses = call.addresses;
   const auto admitted = context_.node.add_learner(context_.now(), joiner, call.replace);
-  if (!admitted) return respond(leader_.refusal(admitted.refusal(), call.node));
+  if (!admitted) return respond(leader_.refusal(admitted.error(), call.node));
   const raft::MemberId id = admitted->id;
   const LogEvent event("member_joining", {{"peer", id.node.value}});
   logger::info("node {} joins as a {}learner, incarnation {}", id.node.value,
@@ -153,7 +153,7 @@ void Membership::begin_removal(const raft::Member& member, raft::Index expected,
 /// that it forwards to its successor.
 void Membership::hand_over_before_removal(const net::Responder& respond) {
   const auto chosen = context_.node.transfer_leadership(context_.now(), std::nullopt);
-  if (!chosen) return respond(leader_.refusal(chosen.refusal(), context_.self().node));
+  if (!chosen) return respond(leader_.refusal(chosen.error(), context_.self().node));
   LOG_DEBUG("transferring leadership, because an operator removes this node");
   const auto ask_again = [respond] {
     respond(error(Reason::kBusy,
@@ -186,7 +186,7 @@ void Membership::remove(raft::MemberId member, raft::Index expected,
   // The configuration may have changed in the meantime.
   if (auto refusal = outdated(expected)) return respond(*refusal);
   const auto proposed = context_.node.remove(context_.now(), member);
-  if (!proposed) return respond(leader_.refusal(proposed.refusal(), member.node));
+  if (!proposed) return respond(leader_.refusal(proposed.error(), member.node));
   const LogEvent event("member_removed", {{"peer", member.node.value}});
   logger::info("node {} is being removed", member.node.value);
   context_.host.wake();
@@ -214,14 +214,14 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
     target = member->id;
   }
   const auto chosen = context_.node.transfer_leadership(context_.now(), target, true);
-  if (!chosen && chosen.refusal() == raft::Refusal::kNoLiveQuorum) {
+  if (!chosen && chosen.error() == raft::Refusal::kNoLiveQuorum) {
     const std::string whom =
         target ? "node " + std::to_string(target->node.value) : "any other voter";
     return respond(error(Reason::kRefused, "the leader cannot reach " + whom +
                                                "; `ticketd status` shows which members are up"));
   }
   if (!chosen) {
-    return respond(leader_.refusal(chosen.refusal(), target ? target->node : context_.self().node));
+    return respond(leader_.refusal(chosen.error(), target ? target->node : context_.self().node));
   }
   LOG_DEBUG("transferring leadership, because an operator has asked for it");
   waits_.add(
@@ -266,7 +266,7 @@ void Membership::await_voter(raft::NodeId node, const std::string& address,
     raft::Member wanted = *waiting;
     wanted.promote = true;
     const auto promoted = context_.node.add_learner(context_.now(), std::move(wanted), false);
-    if (!promoted) return respond(leader_.refusal(promoted.refusal(), node));
+    if (!promoted) return respond(leader_.refusal(promoted.error(), node));
   }
   const auto done = waits_.answer_in_time(std::move(respond), context_.options.request_timeout,
                                           "the node has not caught up yet; try again");

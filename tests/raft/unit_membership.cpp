@@ -87,7 +87,7 @@ TEST_CASE("a permanent learner can be replaced by another permanent learner") {
   learner.promote = false;
   const MemberId first = admit(stage, learner, {2, 3});
   learner.join_token = 78;
-  CHECK(stage.node().add_learner(stage.now(), learner, false).refusal() == Refusal::kIdInUse);
+  CHECK(stage.node().add_learner(stage.now(), learner, false).error() == Refusal::kIdInUse);
   const MemberId second = admit(stage, learner, {2, 3}, true);
   const Configuration& configuration = stage.node().configuration().configuration;
   CHECK(configuration.find(first) == nullptr);
@@ -100,11 +100,11 @@ TEST_CASE("a voter, or a learner about to be promoted, cannot become a permanent
   stage.lead({2, 3});
   Member learner = joiner(3, 77);
   learner.promote = false;
-  CHECK(stage.node().add_learner(stage.now(), learner, true).refusal() == Refusal::kVotes);
+  CHECK(stage.node().add_learner(stage.now(), learner, true).error() == Refusal::kVotes);
   const MemberId joining = admit(stage, joiner(4, 77), {2, 3});
   learner.id.node = NodeId(4);
   learner.join_token = 78;
-  CHECK(stage.node().add_learner(stage.now(), learner, true).refusal() == Refusal::kVotes);
+  CHECK(stage.node().add_learner(stage.now(), learner, true).error() == Refusal::kVotes);
   // The node repeats its request with the same token. That must not cancel its promotion.
   learner.join_token = 77;
   CHECK(stage.node().add_learner(stage.now(), learner, false)->id == joining);
@@ -171,9 +171,9 @@ TEST_CASE("a joining node cannot use the id of an existing member, even if that 
   Stage stage;
   stage.lead({2});
   for (const std::uint64_t node : {1U, 2U, 3U}) {
-    CHECK(stage.node().add_learner(stage.now(), joiner(node, 77), false).refusal() ==
+    CHECK(stage.node().add_learner(stage.now(), joiner(node, 77), false).error() ==
           Refusal::kIdInUse);
-    CHECK(stage.node().add_learner(stage.now(), joiner(node, 0), false).refusal() ==
+    CHECK(stage.node().add_learner(stage.now(), joiner(node, 0), false).error() ==
           Refusal::kIdInUse);
   }
 }
@@ -236,10 +236,10 @@ TEST_CASE("membership changes are refused until an entry of the leader's own ter
   Start start = at_term(1);
   start.log = entries(1, {1});
   Stage stage(start);
-  CHECK(stage.node().remove(stage.now(), member(3)).refusal() == Refusal::kNotLeader);
+  CHECK(stage.node().remove(stage.now(), member(3)).error() == Refusal::kNotLeader);
   stage.elect({2, 3});
   stage.receive(2, stored(2, 1));
-  CHECK(stage.node().remove(stage.now(), member(3)).refusal() == Refusal::kNotReady);
+  CHECK(stage.node().remove(stage.now(), member(3)).error() == Refusal::kNotReady);
   stage.receive(2, stored(2, 2));
   CHECK(stage.node().remove(stage.now(), member(3)));
 }
@@ -250,10 +250,10 @@ TEST_CASE("only one membership change can be pending") {
   Stage stage(start);
   stage.lead({2, 3, 4});
   REQUIRE(stage.node().remove(stage.now(), member(5)));
-  CHECK(stage.node().remove(stage.now(), member(4)).refusal() == Refusal::kChangePending);
-  CHECK(stage.node().add_learner(stage.now(), joiner(6, 7), false).refusal() ==
+  CHECK(stage.node().remove(stage.now(), member(4)).error() == Refusal::kChangePending);
+  CHECK(stage.node().add_learner(stage.now(), joiner(6, 7), false).error() ==
         Refusal::kChangePending);
-  CHECK(stage.node().change_addresses(stage.now(), member(2), {"a:1", {}}).refusal() ==
+  CHECK(stage.node().change_addresses(stage.now(), member(2), {"a:1", {}}).error() ==
         Refusal::kChangePending);
 }
 
@@ -263,7 +263,7 @@ TEST_CASE("a new leader refuses membership changes until its predecessor's chang
   start.log = {configuration_entry(1, 1, voters({1, 2, 3}))};
   Stage stage(start);
   stage.elect({2});  // 2 of 3 are a majority in the uncommitted configuration
-  CHECK(stage.node().remove(stage.now(), member(3)).refusal() == Refusal::kNotReady);
+  CHECK(stage.node().remove(stage.now(), member(3)).error() == Refusal::kNotReady);
   stage.acknowledge({2, 3});
   CHECK(stage.node().remove(stage.now(), member(3)));
 }
@@ -309,7 +309,7 @@ TEST_CASE("a change that would leave no live majority is refused") {
   stage.acknowledge({2, 3});
   // Node 3 goes silent, so removing node 2 would leave no live majority.
   stage.pass_heard_by(stage.node().options().election_timeout_max, {2});
-  CHECK(stage.node().remove(stage.now(), member(2)).refusal() == Refusal::kNoLiveQuorum);
+  CHECK(stage.node().remove(stage.now(), member(2)).error() == Refusal::kNoLiveQuorum);
   CHECK(stage.node().remove(stage.now(), member(3)));
 }
 
@@ -385,9 +385,9 @@ TEST_CASE("the leader refuses to remove the last voter or an unknown member") {
   start.configuration = with_learner(voters({1}), 2);
   Stage stage(start);
   stage.lead({});
-  CHECK(stage.node().remove(stage.now(), member(1)).refusal() == Refusal::kLastVoter);
-  CHECK(stage.node().remove(stage.now(), member(9)).refusal() == Refusal::kNoSuchMember);
-  CHECK(stage.node().change_addresses(stage.now(), member(9), {}).refusal() ==
+  CHECK(stage.node().remove(stage.now(), member(1)).error() == Refusal::kLastVoter);
+  CHECK(stage.node().remove(stage.now(), member(9)).error() == Refusal::kNoSuchMember);
+  CHECK(stage.node().change_addresses(stage.now(), member(9), {}).error() ==
         Refusal::kNoSuchMember);
   CHECK(stage.node().remove(stage.now(), member(2)));
 }
@@ -421,7 +421,7 @@ TEST_CASE("raise_log_format() appends a configuration only if the format is newe
   const auto raised = stage.node().raise_log_format(stage.now(), kNewestLogFormat);
   REQUIRE(raised);
   CHECK(raised->index == Index(2));
-  CHECK(stage.node().remove(stage.now(), member(3)).refusal() == Refusal::kChangePending);
+  CHECK(stage.node().remove(stage.now(), member(3)).error() == Refusal::kChangePending);
   stage.carry_out();
   stage.acknowledge({2, 3});
   for (const LogFormat format : {kOldestLogFormat, kNewestLogFormat}) {
@@ -438,9 +438,9 @@ TEST_CASE("no member changes while the log has a format that is not written") {
   stage.lead({2, 3});
   Node& node = stage.node();
   const Addresses addresses{"a:1", {{"http", "b:2"}, {"tree", "c:3"}}};
-  CHECK(node.change_addresses(stage.now(), member(2), addresses).refusal() == Refusal::kOldFormat);
-  CHECK(node.remove(stage.now(), member(3)).refusal() == Refusal::kOldFormat);
-  CHECK(node.add_learner(stage.now(), joiner(4, 7), false).refusal() == Refusal::kOldFormat);
+  CHECK(node.change_addresses(stage.now(), member(2), addresses).error() == Refusal::kOldFormat);
+  CHECK(node.remove(stage.now(), member(3)).error() == Refusal::kOldFormat);
+  CHECK(node.add_learner(stage.now(), joiner(4, 7), false).error() == Refusal::kOldFormat);
   REQUIRE(node.raise_log_format(stage.now(), kOldestWrittenLogFormat));
   stage.carry_out();
   stage.acknowledge({2, 3});
@@ -457,7 +457,7 @@ TEST_CASE("the number of members is limited") {
   start.configuration = configuration;
   Stage stage(start);
   stage.lead({});
-  CHECK(stage.node().add_learner(stage.now(), joiner(99, 7), false).refusal() ==
+  CHECK(stage.node().add_learner(stage.now(), joiner(99, 7), false).error() ==
         Refusal::kTooManyMembers);
 }
 

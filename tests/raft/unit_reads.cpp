@@ -153,10 +153,10 @@ TEST_CASE("reads are refused until the leader has committed an entry of its own 
   Start start = at_term(1);
   start.log = entries(1, {1, 1});
   Stage stage(start);
-  CHECK(stage.node().read(stage.now()).refusal() == Refusal::kNotLeader);
+  CHECK(stage.node().read(stage.now()).error() == Refusal::kNotLeader);
   stage.elect({2, 3});
   stage.receive(2, stored(2, 2));
-  CHECK(stage.node().read(stage.now()).refusal() == Refusal::kNotReady);
+  CHECK(stage.node().read(stage.now()).error() == Refusal::kNotReady);
   stage.receive(2, stored(2, 3));
   read(stage);
 }
@@ -198,7 +198,7 @@ TEST_CASE("the number of pending reads is limited") {
   stage.carry_out();
   read(stage);
   read(stage);
-  CHECK(stage.node().read(stage.now()).refusal() == Refusal::kBusy);
+  CHECK(stage.node().read(stage.now()).error() == Refusal::kBusy);
 }
 
 TEST_CASE("a leader that steps down fails all pending reads") {

@@ -280,12 +280,12 @@ TEST_CASE("max_uncommitted_bytes limits proposals, but one uncommitted entry is 
   Start start;
   start.options.max_uncommitted_bytes = 300;
   Stage stage(start);
-  CHECK(stage.node().propose(stage.now(), "x").refusal() == Refusal::kNotLeader);
+  CHECK(stage.node().propose(stage.now(), "x").error() == Refusal::kNotLeader);
   stage.lead({2, 3});
   propose(stage, std::string(1000, 'x'));
   const Answer<Proposed> second = stage.node().propose(stage.now(), "y");
   CHECK(!second);
-  CHECK(second.refusal() == Refusal::kBusy);
+  CHECK(second.error() == Refusal::kBusy);
   CHECK(stage.node().last_index() == Index(2));
   stage.acknowledge({2});
   propose(stage, "y");

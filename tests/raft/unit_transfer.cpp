@@ -38,8 +38,8 @@ TEST_CASE("the leader refuses proposals during a transfer, so that the target ca
   REQUIRE(stage.node().propose(stage.now(), "x"));
   stage.carry_out();
   REQUIRE(stage.node().transfer_leadership(stage.now(), member(2)));
-  CHECK(stage.node().propose(stage.now(), "y").refusal() == Refusal::kTransferring);
-  CHECK(stage.node().remove(stage.now(), member(3)).refusal() == Refusal::kTransferring);
+  CHECK(stage.node().propose(stage.now(), "y").error() == Refusal::kTransferring);
+  CHECK(stage.node().remove(stage.now(), member(3)).error() == Refusal::kTransferring);
   stage.carry_out();
   CHECK(stage.take<TimeoutNowRequest>().empty());
   stage.acknowledge({2});
@@ -70,10 +70,10 @@ TEST_CASE("leadership can only be transferred to another voter that is alive") {
   Start start;
   start.configuration = with_learner(voters({1, 2, 3}), 4);
   Stage stage(start);
-  CHECK(stage.node().transfer_leadership(stage.now(), member(2)).refusal() == Refusal::kNotLeader);
+  CHECK(stage.node().transfer_leadership(stage.now(), member(2)).error() == Refusal::kNotLeader);
   stage.lead({2, 4});
   const auto refusal = [&stage](std::uint64_t target) {
-    return stage.node().transfer_leadership(stage.now(), member(target)).refusal();
+    return stage.node().transfer_leadership(stage.now(), member(target)).error();
   };
   CHECK(refusal(1) == Refusal::kNoSuchMember);
   CHECK(refusal(4) == Refusal::kNoSuchMember);
@@ -95,7 +95,7 @@ TEST_CASE("without an explicit target, leadership goes to the live voter with th
   CHECK(*target == member(3));
   // Repeating the request with the same target succeeds. A different target is refused.
   CHECK(*stage.node().transfer_leadership(stage.now(), member(3)) == member(3));
-  CHECK(stage.node().transfer_leadership(stage.now(), member(2)).refusal() ==
+  CHECK(stage.node().transfer_leadership(stage.now(), member(2)).error() ==
         Refusal::kTransferring);
 }
 
