@@ -5,6 +5,7 @@ ticketd_library(base
           text/text_file.cpp text/times.cpp
   LINKS nlohmann_json::nlohmann_json OpenSSL::Crypto spdlog::spdlog utf8proc::utf8proc
         xxHash::xxHash)
+target_link_libraries(base PRIVATE stdc++exp)  # std::stacktrace
 # A separate object file, so that ticketd can replace version() (see cli/CMakeLists.txt).
 set_source_files_properties(version.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON

@@ -2,11 +2,20 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <stacktrace>
 
 namespace ticketd::check_detail {
 
 namespace {
+
 constexpr std::size_t kPrintedBytesMax = 256;
+
+/// Uses a single write, so that texts are not mixed if several threads fail at the same time.
+void write_at_once(const std::string& text) {
+  std::fwrite(text.data(), 1, text.size(), stderr);
+  std::fflush(stderr);
+}
+
 }  // namespace
 
 void fail(const char* file, int line, std::string_view headline, std::string_view expression,
@@ -17,9 +26,8 @@ void fail(const char* file, int line, std::string_view headline, std::string_vie
     text.append(" (").append(detail).append(")");
   }
   text.push_back('\n');
-  // Use a single write, so that messages are not mixed if several threads fail at the same time.
-  std::fwrite(text.data(), 1, text.size(), stderr);
-  std::fflush(stderr);
+  write_at_once(text);  // first, because the trace needs memory and the program's file
+  write_at_once(std::to_string(std::stacktrace::current(1)));
   std::abort();
 }
 

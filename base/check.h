@@ -7,10 +7,10 @@
 #include <type_traits>
 #include <utility>
 
-/// Assertions that are enabled in every build. A failed assertion prints the compared values to
-/// standard error, and aborts the process. It always means that this program has a bug, so never
-/// apply assertions to unvalidated data from peers, clients or disks. Arguments are evaluated
-/// exactly once.
+/// Assertions that are enabled in every build. A failed assertion prints the compared values and a
+/// stack trace to standard error, and aborts the process. It always means that this program has a
+/// bug, so never apply assertions to unvalidated data from peers, clients or disks. Arguments are
+/// evaluated exactly once.
 ///
 ///   ENSURE(condition)               ENSURE_MSG(condition, "text")
 ///   ENSURE_EQ(a, b)  ENSURE_NE  ENSURE_LT  ENSURE_LE  ENSURE_GT  ENSURE_GE
@@ -46,7 +46,7 @@
 
 namespace ticketd::check_detail {
 
-/// Prints "file:line: headline: expression (detail)" to standard error and aborts.
+/// Prints "file:line: headline: expression (detail)" and a stack trace, and aborts.
 [[noreturn]] void fail(const char* file, int line, std::string_view headline,
                        std::string_view expression, std::string_view detail);
 

@@ -51,6 +51,12 @@ TEST_CASE("a failed check prints file, line and expression, and aborts") {
                                 ": ENSURE failed: 2 + 2 == 5\n");
 }
 
+[[gnu::noinline]] int use_the_value(const Result<int>& result) { return *result + 1; }
+
+TEST_CASE("a failed check in a header names the function that called it") {
+  check_aborts_with([] { use_the_value(Error{"no disk"}); }, "use_the_value");
+}
+
 TEST_CASE("a failed check prints its message") {
   check_aborts_with([] { ENSURE_MSG(false, std::string("why") + " not"); }, "false (why not)\n");
 }
