@@ -4,17 +4,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <ctime>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/log/log_event.h"
 #include "base/text/json.h"
+#include "base/text/times.h"
 #include "cli/secrets.h"
 
 namespace ticketd::cli {
@@ -52,24 +51,12 @@ std::string_view priority(spdlog::level::level_enum level) {
   }
 }
 
-/// RFC 3339, in UTC.
-std::string timestamp(std::chrono::system_clock::time_point time) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch());
-  const std::time_t seconds = ms.count() / 1000;
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &parts);
-  std::snprintf(text.data() + size, text.size() - size, ".%03dZ",
-                static_cast<int>(ms.count() % 1000));
-  return text.data();
-}
-
 class JsonFormatter final : public spdlog::formatter {
  public:
   void format(const spdlog::details::log_msg& line, spdlog::memory_buf_t& out) override {
     Json json = Json::object();
-    json.add("ts", timestamp(line.time));
+    const auto unix_ms = line.time.time_since_epoch() / std::chrono::milliseconds(1);
+    json.add("ts", utc_with_ms(static_cast<std::uint64_t>(unix_ms)));
     json.add("level", std::string_view(spdlog::level::to_string_view(line.level).data()));
     if (const auto node = logged_node()) json.add("node", *node);
     const LogEvent* event = LogEvent::current();

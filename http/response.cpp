@@ -5,24 +5,11 @@
 
 #include "base/check.h"
 #include "base/text/percent.h"
+#include "base/text/times.h"
 
 namespace ticketd::http {
 
 namespace {
-
-/// Formats the Date header. Avoids std::strftime, which depends on the locale.
-std::string http_date(std::time_t now) {
-  static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                            "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  std::tm utc{};
-  ENSURE(gmtime_r(&now, &utc) != nullptr);
-  std::array<char, 64> text;
-  const int length = std::snprintf(text.data(), text.size(), "%s, %02d %s %04d %02d:%02d:%02d GMT",
-                                   kDays[utc.tm_wday], utc.tm_mday, kMonths[utc.tm_mon],
-                                   utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
-  return std::string(text.data(), static_cast<std::size_t>(length));
-}
 
 void write_header(std::string& out, std::string_view name, std::string_view value) {
   out.append(name).append(": ").append(value).append("\r\n");
@@ -142,7 +129,9 @@ void ResponseWriter::set_time(std::time_t now) {
     return;
   }
   time_ = now;
-  common_ = "Server: " + server_ + "\r\nDate: " + http_date(now) + "\r\n";
+  const std::string date =
+      utc_as("%a, %d %b %Y %T GMT", std::chrono::sys_seconds(std::chrono::seconds(now)));
+  common_ = "Server: " + server_ + "\r\nDate: " + date + "\r\n";
 }
 
 [[gnu::flatten]] void ResponseWriter::write_ticket(std::string& out, std::uint64_t number,

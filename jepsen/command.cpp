@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdio>
-#include <ctime>
 #include <filesystem>
 #include <string>
 #include <string_view>
@@ -15,6 +14,8 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
+#include "base/text/times.h"
 #include "jepsen/history/step_history.h"
 #include "jepsen/nemesis/nemesis.h"
 #include "jepsen/plugin.h"
@@ -170,11 +171,9 @@ Status complete(RunArguments& arguments, const Plugins& plugins) {
   const auto program_directory = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   if (options.program.empty()) options.program = program_directory / "ticketd";
   options.shim = program_directory / "libticketd-shim.so";
-  char name[64];
-  const std::time_t now = std::time(nullptr);
-  std::strftime(name, sizeof name, "%Y%m%dT%H%M%S", std::gmtime(&now));
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
   options.directory = std::filesystem::absolute(arguments.results) /
-                      (std::string(name) + "-" + std::to_string(::getpid()));
+                      formatted("{}-{}", utc_as("%Y%m%dT%H%M%S", now), ::getpid());
   options.time = std::chrono::seconds(arguments.seconds);
   options.election_timeout = std::chrono::milliseconds(arguments.election_timeout_ms);
   return {};

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <ctime>
 
+#include "base/text/format.h"
+
 namespace ticketd {
 
 namespace {
@@ -39,6 +41,16 @@ std::string utc(std::uint64_t unix_s) {
   append(':', unix_s % kMinute);
   text += 'Z';
   return text;
+}
+
+std::string utc_with_ms(std::uint64_t unix_ms) {
+  std::string text = utc(unix_ms / 1'000);
+  text.pop_back();
+  return formatted("{}.{:03}Z", text, unix_ms % 1'000);
+}
+
+std::string utc_as(std::string_view pattern, std::chrono::sys_seconds time) {
+  return vformatted(formatted("{{:{}}}", pattern), std::make_format_args(time));
 }
 
 std::optional<std::uint64_t> from_utc(const std::string& text) {

@@ -75,13 +75,6 @@ struct LockExchange : Parameters {
 
 // --- Responses -----------------------------------------------------------------------------------
 
-/// Returns the time in the format of RFC 3339, such as 2026-01-31T03:00:00.250Z.
-std::string timestamp(std::uint64_t unix_ms) {
-  std::string text = utc(unix_ms / 1'000);
-  text.back() = '.';
-  return text + std::to_string(1'000 + unix_ms % 1'000).substr(1) + "Z";
-}
-
 Json json_of(const View& view, std::uint64_t now_us) {
   if (!view.is_held()) return {{"name", view.name}, {"held", false}};
   return {{"name", view.name},
@@ -89,7 +82,7 @@ Json json_of(const View& view, std::uint64_t now_us) {
           {"number", std::to_string(view.number)},
           {"owner", view.owner},
           {"text", view.text},
-          {"since", timestamp(view.since_ms)},
+          {"since", utc_with_ms(view.since_ms)},
           {"expires_in_ms", view.expires_us == 0 ? Json() : Json(view.remaining_ms(now_us))},
           {"waiting", view.waiting}};
 }
@@ -98,7 +91,7 @@ Json json_of(const View& view, std::uint64_t now_us) {
 std::string text_of(const View& view, std::uint64_t now_us) {
   if (!view.is_held()) return escaped(view.name) + " is free";
   std::string text = escaped(view.name) + " is held by " + escaped(view.owner) + " with number " +
-                     std::to_string(view.number) + " since " + timestamp(view.since_ms);
+                     std::to_string(view.number) + " since " + utc_with_ms(view.since_ms);
   if (view.expires_us != 0) {
     text += ", expires in " + std::to_string(view.remaining_ms(now_us)) + " ms";
   }

@@ -8,6 +8,8 @@
 #include <ctime>
 #include <memory>
 
+#include "base/text/times.h"
+
 namespace ticketd::tls {
 
 namespace {
@@ -71,13 +73,6 @@ std::string format_names(const CertificateFacts& facts) {
   return words.empty() ? "no host" : words;
 }
 
-std::string in_words(Time time) {
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(time);
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M UTC", &parts);
-  return text.data();
-}
+std::string in_words(Time time) { return utc_as("%F %R UTC", time); }
 
 }  // namespace ticketd::tls

@@ -91,5 +91,17 @@ TEST_CASE("text that is not exactly a time is refused") {
   }
 }
 
+TEST_CASE("milliseconds always have three digits") {
+  CHECK(utc_with_ms(1'797'750'723'250) == "2026-12-20T07:12:03.250Z");
+  CHECK(utc_with_ms(7) == "1970-01-01T00:00:00.007Z");
+}
+
+TEST_CASE("a pattern gives English names and UTC in any time zone") {
+  const TimeZone zone("EST5");
+  const std::chrono::sys_seconds time{std::chrono::seconds(1'797'750'723)};
+  CHECK(utc_as("%a, %d %b %Y %T GMT", time) == "Sun, 20 Dec 2026 07:12:03 GMT");
+  CHECK(utc_as("%F %R", std::chrono::sys_seconds(std::chrono::seconds(-60))) == "1969-12-31 23:59");
+}
+
 }  // namespace
 }  // namespace ticketd
