@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 
 namespace ticketd {
 
@@ -44,7 +45,7 @@ bool is_ipv6(const std::string& text) {
 bool is_url(std::string_view text) { return text.find("://") != std::string_view::npos; }
 
 Error wrong(std::string_view text, const std::string& what) {
-  return Error{"'" + std::string(text) + "' is not an address: " + what};
+  return Error{formatted("'{}' is not an address: {}", text, what)};
 }
 
 /// Returns why a host name or IPv4 address is invalid, or nullopt if it is valid.
@@ -53,14 +54,14 @@ std::optional<std::string> name_fault(const std::string& host) {
     return "the host is missing";
   }
   if (host.size() > kNameBytesMax) {
-    return "the host name is longer than " + std::to_string(kNameBytesMax) + " bytes";
+    return formatted("the host name is longer than {} bytes", kNameBytesMax);
   }
   if (!is_name(host)) {
     return "a host name may only contain letters, digits, '-', '_' and '.'";
   }
   const bool numeric = host.find_first_not_of("0123456789.") == std::string::npos;
   if (numeric && !is_ipv4(host)) {
-    return "'" + host + "' is not an IPv4 address";
+    return formatted("'{}' is not an IPv4 address", host);
   }
   return std::nullopt;
 }
@@ -126,7 +127,7 @@ bool is_loopback(std::string_view host) {
 
 std::string to_string(const Address& address) {
   const bool ipv6 = address.host.find(':') != std::string::npos;
-  return (ipv6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
+  return formatted("{}:{}", ipv6 ? "[" + address.host + "]" : address.host, address.port);
 }
 
 std::string with_commas(const std::vector<std::string>& addresses) {

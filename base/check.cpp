@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <stacktrace>
 
+#include "base/text/format.h"
+
 namespace ticketd::check_detail {
 
 namespace {
@@ -20,7 +22,7 @@ void write_at_once(const std::string& text) {
 
 void fail(const char* file, int line, std::string_view headline, std::string_view expression,
           std::string_view detail) {
-  std::string text = std::string(file) + ":" + std::to_string(line) + ": ";
+  std::string text = formatted("{}:{}: ", file, line);
   text.append(headline).append(": ").append(expression);
   if (!detail.empty()) {
     text.append(" (").append(detail).append(")");

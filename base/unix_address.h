@@ -10,6 +10,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
+#include "base/text/format.h"
 
 namespace ticketd {
 
@@ -20,8 +21,8 @@ inline Result<sockaddr_un> unix_address(std::string_view path) {
   if (path.empty()) return Error{"the path of the socket is missing"};
   if (path.contains('\0')) return Error{"the path contains a null byte"};
   if (path.size() > kBytesMax) {
-    return Error{"the path of a socket must be at most " + std::to_string(kBytesMax) +
-                 " bytes long, not " + std::to_string(path.size())};
+    return Error{formatted("the path of a socket must be at most {} bytes long, not {}", kBytesMax,
+                           path.size())};
   }
   path.copy(address.sun_path, kBytesMax);
   return address;

@@ -12,6 +12,7 @@
 #include <iostream>
 #include <memory>
 
+#include "base/text/format.h"
 #include "cli/log_format.h"
 #include "cli/secrets.h"
 #include "server/run.h"
@@ -53,8 +54,9 @@ Status print_secret(std::string_view text) {
   const bool is_public_file = ::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) &&
                               (output.st_mode & S_IRWXO) != 0;
   if (is_public_file && ::fchmod(STDOUT_FILENO, output.st_mode & ~mode_t{S_IRWXO}) != 0) {
-    return Error{std::string("cannot protect the output file from other users: ") +
-                 std::strerror(errno) + ". Write to a file of your own"};
+    return Error{formatted(
+        "cannot protect the output file from other users: {}. Write to a file of your own",
+        std::strerror(errno))};
   }
   return print_result(text);
 }
@@ -91,7 +93,7 @@ int fail_unchanged(const Error& error) { return fail("nothing was changed: " + e
 Status ask_to_go_ahead(bool yes, const std::string& confirmation) {
   if (yes) return {};
   if (::isatty(STDIN_FILENO) == 0) {
-    return Error{"nothing was changed: add " + confirmation + " to confirm"};
+    return Error{formatted("nothing was changed: add {} to confirm", confirmation)};
   }
   return agrees("\nContinue?") ? Status() : Error{"nothing was changed"};
 }

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/log/log_event.h"
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "cli/secrets.h"
@@ -32,7 +33,7 @@ bool journal_reads_stderr() {
   const char* named = std::getenv("JOURNAL_STREAM");
   struct stat stream {};
   return named != nullptr && ::fstat(STDERR_FILENO, &stream) == 0 &&
-         named == std::to_string(stream.st_dev) + ":" + std::to_string(stream.st_ino);
+         named == formatted("{}:{}", stream.st_dev, stream.st_ino);
 }
 
 /// Returns the prefix that tells the journal a line's priority, with the numbers of syslog(3).

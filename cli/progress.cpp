@@ -4,6 +4,7 @@
 
 #include <csignal>
 
+#include "base/text/format.h"
 #include "cli/console.h"
 
 namespace ticketd::cli {
@@ -32,8 +33,7 @@ void Progress::show(std::string_view verb, std::uint64_t done, std::uint64_t all
   const auto now = std::chrono::steady_clock::now();
   if (!on_terminal_ || now < next_) return;
   next_ = now + kInterval;
-  print_part(kClearLine + std::string(verb) + " " + std::to_string(done) + " of " +
-             std::to_string(all) + " " + std::string(what));
+  print_part(formatted("{}{} {} of {} {}", kClearLine, verb, done, all, what));
 }
 
 const std::atomic<bool>& interrupted() {

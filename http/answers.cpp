@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 
 namespace ticketd::http {
@@ -14,16 +15,14 @@ namespace {
 std::string how_to_take_a_ticket(std::string_view server) {
   // A follower redirects the request, so both commands need -L.
   const std::string url = shell_quoted(std::string(server) + "/");
-  return "Take tickets with POST, for example:\n"
-         "  curl -L -X POST " +
-         url +
-         "\n"
-         "If your client changed POST to GET when it followed a redirect, run the nodes with\n"
-         "--redirect 307 or --redirect 308, or have the client keep the method:\n"
-         "  curl -L --post301 -d '' " +
-         url +
-         "\n"
-         "Add the options that you need to reach the node, such as --cacert or --unix-socket.\n";
+  return formatted(
+      "Take tickets with POST, for example:\n"
+      "  curl -L -X POST {}\n"
+      "If your client changed POST to GET when it followed a redirect, run the nodes with\n"
+      "--redirect 307 or --redirect 308, or have the client keep the method:\n"
+      "  curl -L --post301 -d '' {}\n"
+      "Add the options that you need to reach the node, such as --cacert or --unix-socket.\n",
+      url, url);
 }
 
 /// Recommends %2F only for a slash inside a key. Encoding any other would start a new sequence.
@@ -52,8 +51,8 @@ std::string origin(std::string_view host, bool secure) {
 }
 
 std::string how_to_see_more(std::string_view last, bool has_after) {
-  return line("To see more, add after=" + query_encoded(last) +
-              (has_after ? " and remove the old value" : ""));
+  return line(formatted("To see more, add after={}{}", query_encoded(last),
+                        has_after ? " and remove the old value" : ""));
 }
 
 Response with_json(const Json& json, Response response) {
@@ -109,7 +108,7 @@ Response slash_at_the_end() {
 
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server) {
   Response response =
-      refused(Verdict::kWrongMethod, "Method not allowed here. Allowed: " + allow + ".");
+      refused(Verdict::kWrongMethod, formatted("Method not allowed here. Allowed: {}.", allow));
   response.allow = std::move(allow);
   if (path == "/" || path == "*") response.body = how_to_take_a_ticket(server);
   return response;
@@ -164,14 +163,13 @@ Response cut_short() {
 }
 
 Response too_slow(std::chrono::milliseconds limit) {
-  return bad_request(
-      {"the request was not complete after " + std::to_string(limit.count()) + " ms"},
-      Status::kRequestTimeout);
+  return bad_request({formatted("the request was not complete after {} ms", limit.count())},
+                     Status::kRequestTimeout);
 }
 
 Response too_many_connections(std::size_t limit) {
   return nothing_done(Verdict::kTooManyConnections,
-                      "too many connections (limit: " + std::to_string(limit) + ")");
+                      formatted("too many connections (limit: {})", limit));
 }
 
 Response no_room_to_wait() {
@@ -186,7 +184,7 @@ Response not_yet_admitted() {
 }
 
 Response https_only(std::string_view host) {
-  return bad_request({"this port speaks HTTPS: " + origin(host, true) + "/"});
+  return bad_request({formatted("this port speaks HTTPS: {}/", origin(host, true))});
 }
 
 Response http_only() { return bad_request({"this port does not speak HTTPS"}); }

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "http/answers.h"
 #include "http/parser/text.h"
@@ -78,9 +79,10 @@ Response refuse_batch_body(const Result<std::string>& name, std::uint64_t bytes,
                            std::size_t limit) {
   if (!name) return bad_request({"the name " + name.error().message});
   if (bytes <= limit) return nothing_done(Verdict::kBusy, io::Budget::kUsedUp);
-  return bad_request({"the body is larger than " + std::to_string(limit) +
-                      " bytes: send the takes in several smaller batches"},
-                     Status::kContentTooLarge);
+  return bad_request(
+      {formatted("the body is larger than {} bytes: send the takes in several smaller batches",
+                 limit)},
+      Status::kContentTooLarge);
 }
 
 }  // namespace

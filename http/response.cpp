@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "base/text/times.h"
 
@@ -62,8 +63,8 @@ std::string attachment(std::string name) {
   for (char& byte : ascii) {
     if (static_cast<unsigned char>(byte) >= 0x80) byte = '_';
   }
-  return "attachment; filename=\"" + ascii + '"' +
-         (ascii == name ? "" : "; filename*=UTF-8''" + query_encoded(name));
+  return formatted("attachment; filename=\"{}\"{}", ascii,
+                   ascii == name ? "" : "; filename*=UTF-8''" + query_encoded(name));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "jepsen/blocking_client.h"
 
 namespace ticketd::jepsen {
@@ -41,10 +42,9 @@ std::vector<std::string> find_outages(const ServiceHistory& history, ServiceHist
     for (const std::uint32_t node : period.well) {
       const auto silence = longest_silence(history.served.at(node - 1), period);
       if (silence <= limit) continue;
-      outages.push_back("node " + std::to_string(node) + " served nothing for " +
-                        std::to_string(silence.count()) +
-                        " ms, although it and a majority were well: " + period.what + ", from " +
-                        std::to_string(period.begin.count()) + " ms");
+      outages.push_back(formatted(
+          "node {} served nothing for {} ms, although it and a majority were well: {}, from {} ms",
+          node, silence.count(), period.what, period.begin.count()));
     }
   }
   return outages;

@@ -106,7 +106,8 @@ std::string history_names(const Plugins& plugins) {
 Status choose_workloads(const RunArguments& arguments, const Plugins& plugins) {
   for (const std::string& name : split(arguments.workloads)) {
     if (std::ranges::none_of(plugins, [&](const auto& plugin) { return plugin->choose(name); })) {
-      return Error{"unknown workload " + name + "; choose from: " + workload_names(plugins)};
+      return Error{
+          formatted("unknown workload {}; choose from: {}", name, workload_names(plugins))};
     }
   }
   for (const auto& plugin : plugins) {
@@ -127,11 +128,11 @@ Status choose_nemeses(RunArguments& arguments) {
     }
     const Nemesis* const nemesis = nemesis_named(name);
     if (name != "all" && nemesis == nullptr) {
-      return Error{"unknown nemesis " + name + "; choose from: " + nemesis_names()};
+      return Error{formatted("unknown nemesis {}; choose from: {}", name, nemesis_names())};
     }
     if (nemesis == nullptr) continue;
     if (nemesis->needs_network && options.loopback) {
-      return Error{"the nemesis " + name + " needs --network hosts"};
+      return Error{formatted("the nemesis {} needs --network hosts", name)};
     }
     options.nemeses.push_back(nemesis);
   }
@@ -198,7 +199,7 @@ RunFacts facts_of(const RunArguments& arguments, const Plugins& plugins, const R
   for (const auto& plugin : plugins) plugin->add_parameters(facts, OptionGroup::kLoad);
   facts.parameters.insert(
       facts.parameters.end(),
-      {{"Election timeout", std::to_string(options.election_timeout.count()) + " ms"},
+      {{"Election timeout", formatted("{} ms", options.election_timeout.count())},
        {"Network", arguments.network},
        {"TLS", options.tls ? "yes" : "no"},
        {"Access file", options.access ? "yes" : "no"},
@@ -260,8 +261,9 @@ void describe_run(CLI::App& command, RunArguments& arguments, const Plugins& plu
                    "Inject the faults in the given order instead of at random. The run continues "
                    "until each fault has been injected, even if that exceeds --time");
   arguments.workloads = workload_names(plugins);
-  command.add_option("--workload", arguments.workloads,
-                     "Workloads, separated by commas (default all: " + arguments.workloads + ")");
+  command.add_option(
+      "--workload", arguments.workloads,
+      formatted("Workloads, separated by commas (default all: {})", arguments.workloads));
   for (const auto& plugin : plugins) plugin->add_run_options(command, OptionGroup::kRequests);
   command
       .add_option("--time", arguments.seconds, "How long to inject faults, in seconds (default 30)")
@@ -324,7 +326,7 @@ int run_command(int argc, char** argv) {
     arguments.command = "ticketd-jepsen";
     for (int at = 1; at < argc; ++at) arguments.command += " " + shell_quoted(argv[at]);
     if (run->count("--seed") == 0) {
-      arguments.command += " --seed " + std::to_string(arguments.options.seed);
+      arguments.command += formatted(" --seed {}", arguments.options.seed);
     }
     return execute_run(arguments, plugins);
   }

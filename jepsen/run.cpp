@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "jepsen/availability.h"
 #include "jepsen/clients.h"
 #include "jepsen/history/fault_window.h"
@@ -126,15 +127,13 @@ Status inject_faults(const ClientSetup& setup, FaultContext& context, const AllC
     const std::string what = nemesis.inject(context);
     const Nodes well = well_nodes(context, nemesis, setup.begin + begin);
     record(name, what);
-    const std::string turn =
-        injected < due ? " (" + std::to_string(injected + 1) + " of " + std::to_string(due) + ")"
-                       : "";
+    const std::string turn = injected < due ? formatted(" ({} of {})", injected + 1, due) : "";
     progress.wait_until(timeouts(1, options.in_turn ? 4 : 8),
                         name + ": " + without_details(what) + turn);
     probes.wait_served(well);
     const auto healed = [&] { record(std::string(kHealedFault) + name, what); };
     if (Status done = heal_nodes(context, result, healed); !done.ok()) return done;
-    probes.add({name + " of " + what, begin, probes.now(), well});
+    probes.add({formatted("{} of {}", name, what), begin, probes.now(), well});
     const std::string outcome = std::exchange(context.outcome, {});
     if (!outcome.empty()) record(std::string(kOutcomeEvent), outcome);
     record(std::string(kEndFault) + name, what);
@@ -201,8 +200,8 @@ void verify_nodes(Cluster& cluster, RunResult& result) {
     cluster.stop(node);
     const auto done = cluster.command({"verify", "--path", cluster.data(node)}, kPatience);
     if (done.ok() && done->ending == Ending{}) continue;
-    failures.push_back(node_names({node}) + " is not intact at the end: " +
-                       (done.ok() ? done->output : done.error().message));
+    failures.push_back(formatted("{} is not intact at the end: {}", node_names({node}),
+                                 done.ok() ? done->output : done.error().message));
   }
   result.rate(kNodesSubject, Rating::kValid,
               quantity(cluster.size(), "node") + ", compared and verified at the end");
@@ -242,8 +241,8 @@ Result<RunResult> run(const RunOptions& options, const Plugins& plugins) {
   if (!network.ok()) return network.error();
   std::error_code error;
   if (!std::filesystem::create_directories(options.directory, error)) {
-    return Error{"cannot create " + options.directory.string() + ": " +
-                 (error ? error.message() : "it already exists")};
+    return Error{formatted("cannot create {}: {}", options.directory.string(),
+                           error ? error.message() : "it already exists")};
   }
   std::printf("starting %s\n", quantity(options.nodes, "node").c_str());
   Cluster cluster(cluster_options(options, plugins), network->get());

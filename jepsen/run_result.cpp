@@ -1,7 +1,8 @@
 #include "jepsen/run_result.h"
 
 #include <algorithm>
-#include <cstdio>
+
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -30,10 +31,7 @@ Rating worst_rating(const std::vector<Judgment>& judgments) {
 std::string describe(const std::vector<Judgment>& judgments) {
   std::string table;
   for (const Judgment& each : judgments) {
-    char columns[64];
-    std::snprintf(columns, sizeof columns, "  %-13s %-12s ", each.name.c_str(),
-                  name_of(each.rating));
-    table += columns + each.basis + "\n";
+    table += formatted("  {:<13} {:<12} {}\n", each.name, name_of(each.rating), each.basis);
   }
   return table;
 }
@@ -56,7 +54,7 @@ void RunResult::rate(const Subject& subject, const StepHistory& history,
   rate(subject, rating_of(found), std::move(basis));
   judgment(subject).problems += describe(history, found);
   for (const Finding& finding : found) {
-    findings.push_back("the " + std::string(subject.name) + ": " + finding.what);
+    findings.push_back(formatted("the {}: {}", subject.name, finding.what));
   }
 }
 

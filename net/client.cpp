@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "net/clock.h"
 #include "net/exchange.h"
 #include "net/wire/retry_rules.h"
@@ -52,9 +53,9 @@ class Search {
         advance(hinted);
       }
     }
-    const std::string time = gives_up_ ? "" : " within " + std::to_string(timeout_.count()) + " ms";
+    const std::string time = gives_up_ ? "" : formatted(" within {} ms", timeout_.count());
     const std::string message =
-        "no leader answered" + time + (last_.empty() ? "" : "; last: " + last_);
+        formatted("no leader answered{}{}", time, last_.empty() ? "" : "; last: " + last_);
     if (may_be_done_ && std::holds_alternative<ChangeCall>(call)) {
       return unknown_outcome(message);
     }

@@ -6,6 +6,7 @@
 #include <asio/write.hpp>
 #include <cerrno>
 
+#include "base/text/format.h"
 #include "net/sockets.h"
 #include "net/wire/codec.h"
 
@@ -46,12 +47,12 @@ asio::error_code Exchange::reach(const asio::ip::tcp::endpoint& endpoint,
 Status Exchange::connect(const asio::ip::tcp::endpoint& endpoint, Clock::time_point deadline) {
   const asio::error_code error = reach(endpoint, deadline);
   if (error == asio::error::timed_out) {
-    return Error{"no node answers at " + name_ +
-                 " (no response): check that the host is up and reachable"};
+    return Error{formatted(
+        "no node answers at {} (no response): check that the host is up and reachable", name_)};
   }
   if (error) {
-    return Error{"no node answers at " + name_ + " (" + error.message() +
-                 "): check that it is running"};
+    return Error{
+        formatted("no node answers at {} ({}): check that it is running", name_, error.message())};
   }
   send_at_once(socket_.native_handle());
   connected_at_ = Clock::now();
@@ -75,19 +76,21 @@ Status Exchange::handshake(std::optional<std::uint64_t> cluster_id, Clock::time_
   const bool sends_token = channel_ != nullptr || stays_here_;
   Result<Frame> answer = say(ClientHello{sends_token ? security_.token : ""}, deadline);
   if (!answer && is_refused()) {
-    return Error{"the node at " + name_ + " refuses the connection: " + answer.error().message};
+    return Error{
+        formatted("the node at {} refuses the connection: {}", name_, answer.error().message)};
   }
   if (!answer) {
-    return Error{"no handshake from the node at " + name_ + ": " + answer.error().message +
-                 "; check that this is its --raft-port" + advice_if_hung_up()};
+    return Error{
+        formatted("no handshake from the node at {}: {}; check that this is its --raft-port{}",
+                  name_, answer.error().message, advice_if_hung_up())};
   }
   if (const auto* refused = std::get_if<Refused>(&*answer)) {
     barred_ = refused->reason == Refused::Reason::kUnknownMember;
-    return Error{"the node at " + name_ + " refuses the connection: " + refused->message};
+    return Error{formatted("the node at {} refuses the connection: {}", name_, refused->message)};
   }
   welcome_ = std::get<Welcome>(*answer);
   if (cluster_id && welcome_->cluster_id != *cluster_id) {
-    return Error{"the node at " + name_ + " belongs to another cluster"};
+    return Error{formatted("the node at {} belongs to another cluster", name_)};
   }
   decoder_.expect(Expected::kResponses);
   return {};
@@ -103,7 +106,7 @@ Result<Probed> Exchange::probe(const Probe& message, Clock::time_point deadline)
     return Error{refused->message};
   }
   if (message.prober && !security_.is_member(channel_.get(), name_)) {
-    return Error{"the node at " + name_ + " lacks a member's credentials"};
+    return Error{formatted("the node at {} lacks a member's credentials", name_)};
   }
   return std::get<Probed>(std::move(*answer));
 }

@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "base/memory.h"
+#include "base/text/format.h"
 #include "net/sockets.h"
 
 namespace ticketd::net {
@@ -142,7 +143,7 @@ void Connection::take_frames(std::size_t received_bytes) {
       // the rest quotes received bytes and differs each time.
       const std::string& reason = next.error().message;
       warnings_->warn(reason.substr(0, reason.find(':')),
-                      "closed the connection with " + remote_ + ": " + reason);
+                      formatted("closed the connection with {}: {}", remote_, reason));
       if (!decoder_.is_peer_outdated()) return fail(reason);
       encode(Refused{Refused::Reason::kWrongMember, 0, {}, reason}, gathering_,
              kFirstProtocolVersion);
@@ -233,8 +234,8 @@ void Connection::sweep(Clock::time_point now) {
     progress_at_ = now;
   } else if (now - progress_at_ > stall_limit_) {
     const auto limit_ms = std::chrono::duration_cast<std::chrono::milliseconds>(stall_limit_);
-    fail("no byte was acknowledged for " + std::to_string(limit_ms.count()) + " ms, with " +
-         std::to_string(outstanding_) + " bytes outstanding");
+    fail(formatted("no byte was acknowledged for {} ms, with {} bytes outstanding",
+                   limit_ms.count(), outstanding_));
   }
 }
 

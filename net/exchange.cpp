@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "base/thread_name.h"
 #include "net/client_exchange.h"
 #include "net/sockets.h"
@@ -37,9 +38,10 @@ const char* advice(const Security& security) {
 }
 
 Error handshake_timed_out(const std::string& name) {
-  return Error{"no handshake from the node at " + name +
-               ": no answer in time. The handshake timed out: raise --request-timeout if the "
-               "network is slow, or check that a working node listens there"};
+  return Error{formatted(
+      "no handshake from the node at {}: no answer in time. The handshake timed out: raise "
+      "--request-timeout if the network is slow, or check that a working node listens there",
+      name)};
 }
 
 /// Connects and completes the handshake, with or without TLS. Tries again if the peer hangs up on
@@ -55,13 +57,13 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
     }
     if (const Status secured = exchange->secure(patience.next()); !secured) {
       if (exchange->timed_out()) return handshake_timed_out(name);
-      return Error{"no TLS with the node at " + name + ": " + secured.error().message +
-                   (exchange->is_refused() ? "" : advice(security))};
+      return Error{formatted("no TLS with the node at {}: {}{}", name, secured.error().message,
+                             exchange->is_refused() ? "" : advice(security))};
     }
     status = exchange->handshake(cluster_id, patience.next());
     if (exchange->timed_out()) return handshake_timed_out(name);
     if (status && version < kProtocolVersion && is_from_this_release(*exchange->welcome())) {
-      status = Error{"no handshake from the node at " + name + ": " + kDropped};
+      status = Error{formatted("no handshake from the node at {}: {}", name, kDropped)};
     } else if (!exchange->hung_up() || exchange->is_refused()) {
       break;
     }
@@ -90,8 +92,8 @@ Outcome request(std::shared_ptr<Exchange> connection, const Call& call,
   Exchange& exchange = *connection;
   Result<Reply> reply = exchange.request(call, deadline);
   if (!reply) {
-    return {Error{"no reply from the node at " + exchange.name() + " (" + reply.error().message +
-                  "); the request may still take effect"},
+    return {Error{formatted("no reply from the node at {} ({}); the request may still take effect",
+                            exchange.name(), reply.error().message)},
             true, true, exchange.welcome()->cluster_id};
   }
   return {std::move(reply),     false, true, exchange.welcome()->cluster_id, false,
@@ -158,14 +160,15 @@ Status check_live(const std::string& address, Clock::time_point deadline) {
   const Result<Endpoints> endpoints = resolve_by(address, deadline);
   if (!endpoints) return endpoints.error();
   if (endpoints->empty())
-    return Error{"the host name in " + address + " does not resolve to an address"};
+    return Error{formatted("the host name in {} does not resolve to an address", address)};
   const Security none;
   Exchange exchange(address, none, false);
   if (Status connected = exchange.connect(endpoints->front(), deadline); !connected)
     return connected;
   const Status left = exchange.leave(deadline);
   return left ? left
-              : Error{"the node at " + address + " does not respond: " + left.error().message};
+              : Error{formatted("the node at {} does not respond: {}", address,
+                                left.error().message)};
 }
 
 Outcome ask(const std::string& address, const Call& call, std::optional<std::uint64_t> cluster_id,
@@ -182,7 +185,7 @@ Outcome ask(const std::string& name, const Endpoints& endpoints, const Call& cal
             std::optional<std::uint64_t> cluster_id, Clock::time_point handshake_by,
             Clock::time_point deadline, const Security& security, Clock::time_point latest) {
   latest = std::max(latest, deadline);
-  Error failure{"the host name in " + name + " does not resolve to an address"};
+  Error failure{formatted("the host name in {} does not resolve to an address", name)};
   bool connected = false, barred = false;
   std::optional<std::uint64_t> other_cluster;
   for (std::size_t i = 0; i < endpoints.size(); ++i) {

@@ -8,6 +8,7 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/memory.h"
+#include "base/text/format.h"
 
 namespace ticketd::net {
 
@@ -31,7 +32,7 @@ PeerLink::PeerLink(std::shared_ptr<TransportCore> core, Peer peer, Lane lane)
     : core_(std::move(core)), peer_(std::move(peer)), lane_(lane), backoff_(kFirstBackoff) {}
 
 std::string PeerLink::name() const {
-  return "member " + text_of(peer_.id) + " at " + peer_.address;
+  return formatted("member {} at {}", text_of(peer_.id), peer_.address);
 }
 
 std::size_t PeerLink::queued_bytes() const {
@@ -191,9 +192,9 @@ void PeerLink::connected(std::uint8_t version) {
 
 void PeerLink::welcomed(const Welcome& welcome) {
   if (welcome.cluster_id != hello_.cluster_id || welcome.self != peer_.id) {
-    return attempt_failed("a different node answers at this address: member " +
-                          text_of(welcome.self) + " of cluster " +
-                          std::to_string(welcome.cluster_id));
+    return attempt_failed(
+        formatted("a different node answers at this address: member {} of cluster {}",
+                  text_of(welcome.self), welcome.cluster_id));
   }
   lost_at_.reset();
   state_ = State::kReady;
@@ -233,7 +234,7 @@ void PeerLink::refused(const Refused& refused) {
   backlog_.clear();
   // Do not warn about a peer that is still starting, because it will be ready soon.
   if (refused.reason != Refused::Reason::kStarting) {
-    tell(refused.message, name() + " refused the connection: " + refused.message);
+    tell(refused.message, formatted("{} refused the connection: {}", name(), refused.message));
   }
   wait();
   core_->events()->on_refused(peer_.id, trusted);
@@ -245,7 +246,7 @@ void PeerLink::attempt_failed(const std::string& reason) {
   if (next_ < endpoints_.size()) {
     return connect_next();
   }
-  tell(reason, "cannot reach " + name() + ": " + reason);
+  tell(reason, formatted("cannot reach {}: {}", name(), reason));
   const bool lost = !backlog_.empty();
   backlog_.clear();
   wait();
@@ -313,7 +314,7 @@ void PeerLink::on_broken(const std::string& reason) {
     const bool may_be_older = has_hung_up && ready_at_ == Clock::time_point();
     return attempt_failed(reason + (may_be_older ? " (" + std::string(kUpgradeAdvice) + ")" : ""));
   }
-  tell(reason, "lost the connection to " + name() + ": " + reason);
+  tell(reason, formatted("lost the connection to {}: {}", name(), reason));
   // The backoff keeps growing if connections break right after they are made.
   if (Clock::now() - ready_at_ > core_->election_timeout()) {
     backoff_ = kFirstBackoff;

@@ -6,6 +6,7 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "net/wire/frame_decoder.h"
 #include "net/wire/wire.h"
 
@@ -74,10 +75,10 @@ Status Security::check_first_frame(const tls::Channel* channel, const Frame& fra
   if (const auto* member = std::get_if<Hello>(&frame)) {
     const std::string host = host_of(member->addresses.peer);
     if (!channel->peer_has_name(host)) {
-      return Error{is_for + ", but the member's address is " + host};
+      return Error{formatted("{}, but the member's address is {}", is_for, host)};
     }
     if (!allows_any(names, {host})) {
-      return Error{"the host " + host + " is not allowed by --peer-names"};
+      return Error{formatted("the host {} is not allowed by --peer-names", host)};
     }
   } else if (!allows_any(names, certificate->names)) {
     return Error{is_for + ", which --peer-names does not allow"};
@@ -99,9 +100,9 @@ std::string Security::describe_accepted() const {
   if (!context->keys()) {
     return "this port requires TLS with certificates: set --peer-cert, --peer-key and --peer-ca";
   }
-  return "this port requires TLS with the cluster key " + context->keys()->identities() +
-         ": pass the key file with --cluster-key" +
-         (callers == nullptr ? "" : ", or a token with --token-file");
+  return formatted(
+      "this port requires TLS with the cluster key {}: pass the key file with --cluster-key{}",
+      context->keys()->identities(), callers == nullptr ? "" : ", or a token with --token-file");
 }
 
 TlsReport Security::report() const {

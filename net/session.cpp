@@ -7,6 +7,7 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "net/sockets.h"
 
 namespace ticketd::net {
@@ -83,8 +84,8 @@ void Session::make_room() {
 }
 
 void Session::end(const std::string& reason) {
-  core_->warnings()->warn(reason,
-                          "closed the connection from " + connection_->remote() + ": " + reason);
+  core_->warnings()->warn(
+      reason, formatted("closed the connection from {}: {}", connection_->remote(), reason));
   connection_->close();
   core_->ended(shared_from_this());
 }
@@ -145,8 +146,9 @@ void Session::take(Hello hello) {
     std::ostringstream dialer;
     dialer << hello.from;
     const std::string name = "refused member " + dialer.str();
-    core_->warnings()->warn(name + ": " + refused->message,
-                            name + " at " + connection_->remote() + ": " + refused->message);
+    core_->warnings()->warn(
+        name + ": " + refused->message,
+        formatted("{} at {}: {}", name, connection_->remote(), refused->message));
     return refuse(*refused);
   }
   member_ = Member{hello.from, hello.to, hello.lane, machine() + " " + hello.addresses.peer};
@@ -234,8 +236,8 @@ void Session::refuse(Refused refused) {
 
 void Session::refuse_unauthenticated(const std::string& reason, const std::string& told) {
   stage_ = Stage::kRefused;
-  core_->warnings()->warn(reason,
-                          "refused the connection from " + connection_->remote() + ": " + reason);
+  core_->warnings()->warn(
+      reason, formatted("refused the connection from {}: {}", connection_->remote(), reason));
   // Do not reveal anything about the cluster.
   connection_->send(Refused{Refused::Reason::kUnknownMember, 0, {}, told}, kUnreadBytesMax);
   connection_->finish(Clock::now() + Connection::kGoodbye);

@@ -14,6 +14,7 @@
 #include <system_error>
 #include <thread>
 
+#include "base/text/format.h"
 #include "base/thread_name.h"
 
 namespace ticketd::net {
@@ -93,7 +94,8 @@ Result<Endpoints> resolve(const Address& address) {
   const int error =
       ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found);
   if (error != 0) {
-    return Error{"cannot resolve the host name '" + address.host + "': " + ::gai_strerror(error)};
+    return Error{
+        formatted("cannot resolve the host name '{}': {}", address.host, ::gai_strerror(error))};
   }
   Endpoints endpoints;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
@@ -136,7 +138,7 @@ Result<Endpoints> resolve_by(const std::string& text, Clock::time_point deadline
   resolve_on_thread(address,
                     [promise](Result<Endpoints> each) { promise->set_value(std::move(each)); });
   if (found.wait_until(deadline) != std::future_status::ready) {
-    return Error{"the host name '" + address.host + "' could not be resolved in time"};
+    return Error{formatted("the host name '{}' could not be resolved in time", address.host)};
   }
   return found.get();
 }

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::raft {
 
@@ -274,9 +275,10 @@ Result<Configuration> Configuration::decode(std::string_view bytes) {
   const bool first_layout = layout == kFirstLayout;
   const std::uint64_t log_format = first_layout ? kOldestLogFormat : in.varint();
   if (in.ok() && (layout > kSecondLayout || log_format > kNewestLogFormat)) {
-    return Error{"this cluster uses log format " + std::to_string(log_format) +
-                 ", but this ticketd only reads formats up to " + std::to_string(kNewestLogFormat) +
-                 ": start the newer ticketd that the other members run"};
+    return Error{
+        formatted("this cluster uses log format {}, but this ticketd only reads formats up to {}: "
+                  "start the newer ticketd that the other members run",
+                  log_format, kNewestLogFormat)};
   }
   if (in.ok() && !first_layout && (layout == 0 || log_format < kAnyFrontEndSince)) {
     in.fail();
@@ -287,8 +289,7 @@ Result<Configuration> Configuration::decode(std::string_view bytes) {
   }
   const std::uint64_t count = in.varint();
   if (count > kMaxMembers) {
-    return Error{"a configuration of " + std::to_string(count) + " members; the maximum is " +
-                 std::to_string(kMaxMembers)};
+    return Error{formatted("a configuration of {} members; the maximum is {}", count, kMaxMembers)};
   }
   std::vector<Member> members;
   for (std::uint64_t i = 0; in.ok() && i < count; ++i) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/format.h"
 #include "redis/replies/replies.h"
 #include "redis/server.h"
 #include "services/ticket/answers.h"
@@ -65,8 +66,8 @@ void Connection::reply_error(std::string_view text) {
 void Connection::send_close_reason(io::Reason why) {
   switch (why) {
     case io::Reason::kTooSlow:
-      return reply_error("ERR Protocol error: the request was not complete after " +
-                         std::to_string(connection_.limits().request_time.count()) + " ms");
+      return reply_error(formatted("ERR Protocol error: the request was not complete after {} ms",
+                                   connection_.limits().request_time.count()));
     case io::Reason::kCutShort:
       return reply_error("ERR Protocol error: the connection ended in the middle of a request");
     case io::Reason::kTooManyConnections:

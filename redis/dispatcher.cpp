@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "base/address.h"
+#include "base/text/format.h"
 #include "redis/calls/calls.h"
 #include "redis/connection.h"
 #include "redis/counters/counter_commands.h"
@@ -37,14 +38,13 @@ Dispatcher::Dispatcher(Connection& connection, io::Connection& client, Server& s
 std::string Dispatcher::own_line() const {
   const auto now = std::chrono::steady_clock::now();
   const asio::ip::tcp::endpoint from = client_.client();
-  return "id=" + std::to_string(session_.id) +
-         " addr=" + to_string(Address{from.address().to_string(), from.port()}) +
-         " name=" + session_.name +
-         " age=" + std::to_string((now - opened_) / std::chrono::seconds(1)) +
-         " idle=" + std::to_string(client_.idle_time(now) / std::chrono::seconds(1)) +
-         " flags=" + (transaction_ != nullptr ? "x" : "N") +
-         " db=0 user=default resp=" + (session_.protocol == Protocol::kResp3 ? "3" : "2") +
-         " lib-name=" + session_.library + " lib-ver=" + session_.library_version + "\n";
+  return formatted(
+      "id={} addr={} name={} age={} idle={} flags={} db=0 user=default resp={} lib-name={} "
+      "lib-ver={}\n",
+      session_.id, to_string(Address{from.address().to_string(), from.port()}), session_.name,
+      (now - opened_) / std::chrono::seconds(1), client_.idle_time(now) / std::chrono::seconds(1),
+      transaction_ != nullptr ? "x" : "N", session_.protocol == Protocol::kResp3 ? "3" : "2",
+      session_.library, session_.library_version);
 }
 
 std::string Dispatcher::all_lines() const { return server_.describe_all(); }

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "redis/counters/counter_commands.h"
 #include "redis/refusals.h"
 #include "redis/replies/replies.h"
@@ -33,8 +34,8 @@ Result<std::uint64_t> parse_ttl_ms(std::string_view text, std::int64_t unit_ms,
   if (!time) return Error{std::string(kNotAnInteger)};
   if (*time > (now_ms + static_cast<std::int64_t>(lock::kTtlMsMax)) / unit_ms ||
       *time < std::numeric_limits<std::int64_t>::min() / unit_ms) {
-    return Error{"ERR invalid expire time: the limit is " + std::to_string(lock::kTtlMsMax) +
-                 (now_ms == 0 ? " ms" : " ms from now")};
+    return Error{formatted("ERR invalid expire time: the limit is {}{}", lock::kTtlMsMax,
+                           now_ms == 0 ? " ms" : " ms from now")};
   }
   return static_cast<std::uint64_t>(std::max(*time * unit_ms, now_ms) - now_ms);
 }
@@ -72,8 +73,8 @@ Result<SetOptions> parse_set_options(Arguments given) {
 
 Status check_token(std::string_view token) {
   if (!token.empty() && token.size() <= lock::kTextBytesMax) return {};
-  return Error{"ERR the token of a lock must be 1 to " + std::to_string(lock::kTextBytesMax) +
-               " bytes long, not " + std::to_string(token.size())};
+  return Error{formatted("ERR the token of a lock must be 1 to {} bytes long, not {}",
+                         lock::kTextBytesMax, token.size())};
 }
 
 /// Sets all locks or none. `pairs` has a name and a token for each. Returns false if the NX or XX
@@ -91,10 +92,10 @@ Result<bool> put_locks(Arguments pairs, const SetOptions& options, lock::Draft& 
       if (auto meant = check_meant_as_lock(pairs[i], pairs[i + 1]); !meant) return meant.error();
     }
     if (owner != nullptr && *owner != pairs[i + 1]) {
-      return Error{error_text(
-          Verdict::kLockHeld,
-          "the lock " + std::string(pairs[i]) +
-              " is held with a different token: use SET with NX, or break the lock with DEL")};
+      return Error{
+          error_text(Verdict::kLockHeld, formatted("the lock {} is held with a different token: "
+                                                   "use SET with NX, or break the lock with DEL",
+                                                   pairs[i]))};
     }
   }
   for (std::size_t i = 0; i < pairs.size(); i += 2) {
@@ -212,8 +213,9 @@ Status check_lock_keys(const KeyList& keys, lock::Draft& draft, access::Principa
       return Error{denied(*refused)};
     }
     if (!draft.has_room_for(key)) {
-      return Error{"ERR a script may use at most " + std::to_string(lock::kStepsMax) +
-                   " locks, and so may a transaction with its WATCH"};
+      return Error{formatted(
+          "ERR a script may use at most {} locks, and so may a transaction with its WATCH",
+          lock::kStepsMax)};
     }
     // Read the lock to add it to the draft, so that has_room_for() counts it when the next key is
     // checked.

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 
 namespace ticketd::redis {
 
@@ -164,7 +165,7 @@ Parser::Step Parser::scan_length(std::string_view text) {
     return Step::kMore;
   }
   if (text[at_] != '$') {
-    return wrong(std::string("expected '$', got '") + shown(text[at_]) + "'");
+    return wrong(formatted("expected '$', got '{}'", shown(text[at_])));
   }
   std::optional<std::int64_t> length;
   const Step step = take_number(text, "too big bulk count string", length);
@@ -191,9 +192,9 @@ Parser::Step Parser::make_room(std::string_view text) {
     return wrong(count > limits_.arguments ? "invalid multibulk length" : "too big request");
   }
   if (count > limits_.batch_arguments || size > limits_.batch_bytes) {
-    fault_ = "ERR a batch may have " + std::to_string(limits_.batch_arguments) + " arguments and " +
-             std::to_string(limits_.batch_bytes) +
-             " bytes: send the takes in several smaller batches";
+    fault_ = formatted(
+        "ERR a batch may have {} arguments and {} bytes: send the takes in several smaller batches",
+        limits_.batch_arguments, limits_.batch_bytes);
     return Step::kRefused;
   }
   if (words_.size() == 1) return Step::kWhole;  // the series comes next

@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "redis/commands.h"
 
 namespace ticketd::redis {
@@ -62,15 +63,15 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
     if (options.size() < 2 || (!counts && !once) || repeated) return syntax_error();
     if (once) {
       if (!ticket::is_key(options[1])) {
-        return refusal("the token of IDEMPOTENT must be 1 to " +
-                       std::to_string(ticket::kMaxKeyBytes) + " visible ASCII characters");
+        return refusal(formatted("the token of IDEMPOTENT must be 1 to {} visible ASCII characters",
+                                 ticket::kMaxKeyBytes));
       }
       request.key.append(options[1]);
       continue;
     }
     const auto count = whole_number(options[1]);
     if (!count || *count < 1 || *count > ticket::kMaxCount) {
-      return refusal("COUNT must be a whole number from 1 to " + std::to_string(ticket::kMaxCount));
+      return refusal(formatted("COUNT must be a whole number from 1 to {}", ticket::kMaxCount));
     }
     request.value = *count;
     asked.shape = Shape::kRange;

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "redis/replies/replies.h"
 
 namespace ticketd::redis {
@@ -29,11 +30,11 @@ Status Transaction::add(const Command& command, Arguments arguments) {
   }
   if (++commands_ > limits_.commands) {
     return refuse(
-        "ERR too many commands in a transaction (limit: " + std::to_string(limits_.commands) + ")");
+        formatted("ERR too many commands in a transaction (limit: {})", limits_.commands));
   }
   if (bytes_ > limits_.bytes) {
-    return refuse("ERR the arguments of the transaction are too long (limit: " +
-                  std::to_string(limits_.bytes) + " bytes)");
+    return refuse(formatted("ERR the arguments of the transaction are too long (limit: {} bytes)",
+                            limits_.bytes));
   }
   if (command.parse != nullptr) {
     auto asked = command.parse(arguments);
@@ -51,7 +52,7 @@ Status Transaction::add(const Command& command, Arguments arguments) {
   }
   Part::Reply* const answer = reply_of(command.id);
   if (answer == nullptr) {
-    return refuse("ERR " + std::string(command.name) + " is not allowed in a transaction");
+    return refuse(formatted("ERR {} is not allowed in a transaction", command.name));
   }
   if (failed_) return {};
   parts_.push_back({.reply = answer});
@@ -90,12 +91,12 @@ Status Transaction::add_parsed(ParsedCommand asked) {
   requested_ += added.size();
   for (const ticket::Request& request : added) read_bytes_ += reads ? request.sequence.size() : 0;
   if (requested_ > ticket::kMaxLookupNames || read_bytes_ > ticket::kMaxLookupBytes) {
-    return Error{"ERR the keys in the transaction are too long (limit: " +
-                 std::to_string(ticket::kMaxLookupBytes) + " bytes)"};
+    return Error{formatted("ERR the keys in the transaction are too long (limit: {} bytes)",
+                           ticket::kMaxLookupBytes)};
   }
   if (changes_ && requested_ > ticket::kMaxGroup) {
-    return Error{"ERR too many keys in a transaction that changes sequences (limit: " +
-                 std::to_string(ticket::kMaxGroup) + ")"};
+    return Error{formatted("ERR too many keys in a transaction that changes sequences (limit: {})",
+                           ticket::kMaxGroup)};
   }
   // Combine equal requests, because most transactions repeat the same command.
   if (!parts_.empty() && parts_.back().requests == 1 && parts_.back().shape == shape &&
@@ -114,8 +115,8 @@ Status Transaction::add_lock_command(const Command& command, Arguments arguments
   const std::size_t keys = keys_of(command, arguments).size();
   lock_keys_ += keys;
   if (lock_keys_ > kTransactionLockKeysMax) {
-    return Error{"ERR too many keys in the lock commands of a transaction (limit: " +
-                 std::to_string(kTransactionLockKeysMax) + ")"};
+    return Error{formatted("ERR too many keys in the lock commands of a transaction (limit: {})",
+                           kTransactionLockKeysMax)};
   }
   uses_locks_ = true;
   reply_bytes_ += keys * kLockReplyBytes;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "services/limits.h"
 
 namespace ticketd::replica {
@@ -130,8 +131,9 @@ bool Applier::decode_next() {
   auto command = machines_.decode(entry.payload.view());
   if (!command) {
     stage_ = Stage::kStopped;
-    owner_.on_failed("entry " + std::to_string(entry.index.value) + " cannot be applied: " +
-                     command.error().message + "; run the same version of ticketd as the leader");
+    owner_.on_failed(
+        formatted("entry {} cannot be applied: {}; run the same version of ticketd as the leader",
+                  entry.index.value, command.error().message));
     return false;
   }
   decoded_ = true;

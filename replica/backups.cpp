@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/format.h"
 #include "net/wire/wire.h"
 
 namespace ticketd::replica {
@@ -39,9 +40,9 @@ net::Reply Backups::make() {
   forget_unused();
   if (in_use_.size() >= kFilesMax) {
     return net::ErrorReply{Reason::kRefused,
-                           std::to_string(kFilesMax) +
-                               " backups are already being read from this member; wait for one to "
-                               "finish, or choose another member with --peer",
+                           formatted("{} backups are already being read from this member; wait for "
+                                     "one to finish, or choose another member with --peer",
+                                     kFilesMax),
                            {}};
   }
   making_ = true;

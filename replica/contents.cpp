@@ -1,5 +1,6 @@
 #include "replica/contents.h"
 
+#include "base/text/format.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
 #include "services/lock/encoding.h"
@@ -14,7 +15,7 @@ namespace ticketd::replica {
 namespace {
 
 std::string count_of(std::uint64_t count, const std::string& noun) {
-  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+  return formatted("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
 Result<std::string> contents_after_log(const store::Opened& opened, services::Records& records) {
@@ -24,8 +25,8 @@ Result<std::string> contents_after_log(const store::Opened& opened, services::Re
   if (!applied) return applied.error();
   Contents contents;
   for_each_record(state, "", [&](const services::Record& record) { contents.add(record); });
-  return contents.text(state.position()) + ", and the log up to entry " +
-         std::to_string(opened.restored.last_index.value);
+  return formatted("{}, and the log up to entry {}", contents.text(state.position()),
+                   opened.restored.last_index.value);
 }
 
 }  // namespace
@@ -48,8 +49,7 @@ void Contents::add(const services::Record& record) {
 std::string Contents::text(const services::Position& position) const {
   std::string text;
   if (!series_ids_.empty()) {
-    text =
-        std::to_string(series_ids_.size()) + " series with " + count_of(numbers_, "number") + ", ";
+    text = formatted("{} series with {}, ", series_ids_.size(), count_of(numbers_, "number"));
   }
   // A recovery creates the unnamed sequence. Do not report that to a user of only series.
   const ticket::Counters counters = ticket::counters_of(position);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "services/fence/state_machine.h"
 
 namespace ticketd::replica {
@@ -75,8 +76,8 @@ std::string name_of(const OtherSide& other) {
 }
 
 Error kept_there_too(const OtherSide& other) {
-  return Error{"since the preview, `ticketd keep` has begun on " + name_of(other) +
-               ". Agree on one side"};
+  return Error{formatted("since the preview, `ticketd keep` has begun on {}. Agree on one side",
+                         name_of(other))};
 }
 
 /// Returns true if `other` runs, and would fence the kept cluster again at once.
@@ -95,9 +96,10 @@ std::string why_unstoppable(const KeepPlan& kept, const net::StatusReply& leader
 }
 
 Error does_not_stop(const OtherSide& other, const std::string& why) {
-  return Error{"cannot stop " + name_of(other) + ", because " + why +
-               ". Stop its nodes, or restart this cluster's nodes without its address. Then run "
-               "`ticketd keep` with --forward"};
+  return Error{
+      formatted("cannot stop {}, because {}. Stop its nodes, or restart this cluster's nodes "
+                "without its address. Then run `ticketd keep` with --forward",
+                name_of(other), why)};
 }
 
 /// Gives each sequence that is higher in `merged` that number as its floor.
@@ -196,9 +198,10 @@ Status Keep::check_reached(const KeepPlan& plan) const {
   for (const OtherSide& other : plan.others) {
     // After a jump to the clock, the ids are past whatever that cluster has issued.
     if (other.numbers || options_.has_forward || other.known.stop() == Stop::kSeries) continue;
-    return Error{"cannot read the numbers of " + name_of(other) + " (" + other.silence +
-                 "). Start a majority of its nodes, or give --forward: clock skips whatever it has "
-                 "issued, and 0 is right only if nobody has used its numbers"};
+    return Error{formatted(
+        "cannot read the numbers of {} ({}). Start a majority of its nodes, or give --forward: "
+        "clock skips whatever it has issued, and 0 is right only if nobody has used its numbers",
+        name_of(other), other.silence)};
   }
   return {};
 }
@@ -240,7 +243,8 @@ Status Keep::check_unchanged(const KeepPlan& plan) {
   for (const OtherSide& other : plan.others) {
     if (!other.numbers) continue;
     const auto status = access_.leader_status(where_met(plan.status, other.known));
-    if (!status) return Error{name_of(other) + " no longer answers: " + status.error().message};
+    if (!status)
+      return Error{formatted("{} no longer answers: {}", name_of(other), status.error().message)};
     const std::optional<fence::Mark> mark = own_fence(*status).mark;
     if (mark && mark->is_after(other.numbers->mark)) return kept_there_too(other);
   }

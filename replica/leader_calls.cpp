@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "net/wire/retry_rules.h"
 #include "services/service.h"
 
@@ -134,8 +135,7 @@ void LeaderCalls::answer_searches() {
 std::optional<net::ErrorReply> LeaderCalls::not_leading() const {
   if (context_.node.role() == raft::Role::kLeader) return std::nullopt;
   if (const auto leader = peers_.other_leader()) {
-    return net::ErrorReply{Reason::kNotLeader,
-                           "member " + std::to_string(leader->id.node.value) + " leads",
+    return net::ErrorReply{Reason::kNotLeader, formatted("member {} leads", leader->id.node.value),
                            leader->addresses.peer};
   }
   net::ErrorReply none = error(Reason::kNoLeader, "no leader is known");
@@ -160,20 +160,19 @@ net::ErrorReply LeaderCalls::refusal(raft::Refusal why, raft::NodeId node) const
     case raft::Refusal::kChangePending:
       return error(Reason::kBusy, "another membership change is in progress; try again");
     case raft::Refusal::kNoSuchMember:
-      return error(
-          Reason::kRefused,
-          "node " + std::to_string(node.value) +
-              " is not a member, or is not eligible for this operation; `ticketd status` lists "
-              "the members");
+      return error(Reason::kRefused, formatted("node {} is not a member, or is not eligible for "
+                                               "this operation; `ticketd status` lists the members",
+                                               node.value));
     case raft::Refusal::kIdInUse:
       return error(Reason::kRefused,
-                   "id " + std::to_string(node.value) +
-                       " belongs to an existing member; choose another --id or, if "
-                       "that member's data is lost for good, join with --replace");
+                   formatted("id {} belongs to an existing member; choose another --id or, if that "
+                             "member's data is lost for good, join with --replace",
+                             node.value));
     case raft::Refusal::kVotes:
-      return error(Reason::kRefused, "node " + std::to_string(node.value) +
-                                         " is a voter, or about to become one, and cannot become a "
-                                         "learner: remove it from the cluster first");
+      return error(Reason::kRefused,
+                   formatted("node {} is a voter, or about to become one, and cannot become a "
+                             "learner: remove it from the cluster first",
+                             node.value));
     case raft::Refusal::kNoLiveQuorum:
       return error(Reason::kRefused,
                    "the leader cannot reach a majority of the new membership; bring the missing "
@@ -243,8 +242,7 @@ void LeaderCalls::send(const std::shared_ptr<PendingCall>& pending, raft::Member
     }
     if (!alive) return finish(*pending, unknown("this node shut down"));
     if (context_.now() < pending->deadline) return attempted(pending, unknown(kAnswerLost), true);
-    attempted(pending,
-              unknown("no reply from the leader within " + std::to_string(left / 1'000) + " ms"));
+    attempted(pending, unknown(formatted("no reply from the leader within {} ms", left / 1'000)));
   };
   context_.transport.call(leader, pending->call, left, ended);
 }

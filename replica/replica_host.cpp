@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "net/wire/retry_rules.h"
 #include "replica/forwarding/reply_conversion.h"
 #include "replica/health/space.h"
@@ -31,11 +32,11 @@ std::string stale_data(const raft::Node& node, const raft::Envelope& envelope) {
       heartbeat->term < node.current_term() || heartbeat->commit_index <= node.last_index()) {
     return {};
   }
-  return "this node has acknowledged the log up to index " +
-         std::to_string(heartbeat->commit_index.value) + ", but its data directory ends at index " +
-         std::to_string(node.last_index().value) +
-         ": the directory is an old copy, another process is running on a copy of it, or the disk "
-         "lost data that was flushed";
+  return formatted(
+      "this node has acknowledged the log up to index {}, but its data directory ends at index {}: "
+      "the directory is an old copy, another process is running on a copy of it, or the disk lost "
+      "data that was flushed",
+      heartbeat->commit_index.value, node.last_index().value);
 }
 
 /// Returns true if the leader's message shows that it lacks entries that this node has committed.
@@ -201,10 +202,11 @@ void Replica::on_message(raft::Envelope envelope) {
     const std::string fault = stale_data(node_, envelope);
     if (!fault.empty()) return end(End::kOldCopy, fault);
     if (leader_lost_entries(node_, envelope)) {
-      return end(End::kLeaderLostEntries,
-                 "the leader, node " + std::to_string(envelope.from.node.value) +
-                     ", lacks entries that this node has committed (up to index " +
-                     std::to_string(node_.commit_index().value) + ")");
+      return end(
+          End::kLeaderLostEntries,
+          formatted(
+              "the leader, node {}, lacks entries that this node has committed (up to index {})",
+              envelope.from.node.value, node_.commit_index().value));
     }
   }
   const raft::Time now = context_.now();
@@ -312,8 +314,8 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
     if (service->machine().number() != call.service) continue;
     if (service->serve(call.request, timeout, reply)) return;
   }
-  respond(error(Reason::kRefused, "this ticketd has no service " + std::to_string(call.service) +
-                                      " that accepts calls"));
+  respond(error(Reason::kRefused,
+                formatted("this ticketd has no service {} that accepts calls", call.service)));
 }
 
 /// The only way into the log of a fenced cluster. The caller is replica::Keep.

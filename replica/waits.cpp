@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "replica/context.h"
 
 namespace ticketd::replica {
@@ -25,7 +26,7 @@ void Waits::add(std::function<bool()> attempt, raft::Micros timeout, std::functi
 
 void Waits::confirm(raft::Index index, std::function<bool()> is_so, std::string done,
                     const std::string& what, raft::Micros timeout, const net::Responder& respond) {
-  const std::string lost = "leadership was lost before " + what + " was confirmed";
+  const std::string lost = formatted("leadership was lost before {} was confirmed", what);
   add(
       [this, index, is_so = std::move(is_so), done = std::move(done), lost, respond] {
         if (host_.state().position().index < index) return false;

@@ -1,11 +1,10 @@
 #include "server/redis_operations.h"
 
-#include <array>
-#include <cstdio>
 #include <string>
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "services/ticket/records.h"
 
@@ -47,11 +46,7 @@ std::string state_name(raft::Role role) {
 std::string contact(std::optional<raft::Micros> since) {
   if (!since) return "never";
   if (*since == 0) return "0";
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%llu.%03llums",
-                static_cast<unsigned long long>(*since / 1000),
-                static_cast<unsigned long long>(*since % 1000));
-  return text.data();
+  return formatted("{}.{:03}ms", *since / 1000, *since % 1000);
 }
 
 std::string listed(const net::StatusReply& status) {
@@ -59,8 +54,7 @@ std::string listed(const net::StatusReply& status) {
   for (const net::MemberView& view : status.members) {
     text += text.size() > 1 ? " {" : "{";
     text += view.member.voter ? "Suffrage:Voter" : "Suffrage:Nonvoter";
-    text += " ID:" + std::to_string(view.member.id.node.value) +
-            " Address:" + view.member.addresses.peer + "}";
+    text += formatted(" ID:{} Address:{}}}", view.member.id.node.value, view.member.addresses.peer);
   }
   return text + "]";
 }

@@ -7,6 +7,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "server/join/admission.h"
 #include "server/member_options.h"
 #include "server/node_process.h"
@@ -24,11 +25,10 @@ int exit_code(replica::End why) {
 /// Returns the node's role for status messages, such as "leader in term 2".
 std::string role_in_words(replica::Replica& replica) {
   const raft::Node& node = replica.node();
-  const std::string term = " in term " + std::to_string(node.current_term().value);
+  const std::string term = formatted(" in term {}", node.current_term().value);
   if (replica.leads()) return "leader" + term;
   const auto leader = node.leader();
-  return leader ? "follower of node " + std::to_string(leader->node.value) + term
-                : "no leader" + term;
+  return leader ? formatted("follower of node {}{}", leader->node.value, term) : "no leader" + term;
 }
 
 }  // namespace
@@ -116,7 +116,7 @@ void NodeProcess::log_serving() const {
                        {{"http", addresses.of("http")}, {"peer_address", addresses.peer}});
   logger::info("serving: http {} peer {}{}{}{}", addresses.of("http"), addresses.peer,
                options_.redis_port ? " redis " : "", addresses.of("redis"),
-               zookeeper_port ? " zookeeper port " + std::to_string(*zookeeper_port) : "");
+               zookeeper_port ? formatted(" zookeeper port {}", *zookeeper_port) : "");
 }
 
 void NodeProcess::end(replica::End why, const std::string& message) {

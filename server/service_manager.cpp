@@ -16,6 +16,7 @@
 
 #include "base/log/logger.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "base/thread_name.h"
 
 namespace ticketd::server {
@@ -77,7 +78,7 @@ void ServiceManager::tell(const std::string& state) {
 void ServiceManager::alive() { send("WATCHDOG=1"); }
 
 void ServiceManager::ask_for_time() {
-  send("EXTEND_TIMEOUT_USEC=" + std::to_string(kManagerTimeout.count()));
+  send(formatted("EXTEND_TIMEOUT_USEC={}", kManagerTimeout.count()));
 }
 
 std::jthread ServiceManager::keep_asking_for_time(std::chrono::microseconds limit) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <variant>
 
+#include "base/text/format.h"
 #include "raft/configuration.h"
 
 namespace ticketd::services {
@@ -79,8 +80,8 @@ struct Unknown {
 
 /// Returns the message for a client. `advice` is a sentence that says what to do next.
 inline std::string text_of(const Unknown& unknown, std::string_view advice) {
-  return "outcome unknown: " + unknown.message + ". The request may still take effect. " +
-         std::string(advice);
+  return formatted("outcome unknown: {}. The request may still take effect. {}", unknown.message,
+                   advice);
 }
 
 template <class Outcome>

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
+
 namespace ticketd::services {
 
 void Census::add(std::string_view key, std::string_view value) {
@@ -24,9 +26,8 @@ Result<std::unique_ptr<Command>> StateMachines::decode(std::string_view entry) c
   }
   const StateMachine* machine = owner_of(entry);
   if (machine == nullptr) {
-    return Error{"a command for service " +
-                 std::to_string(static_cast<unsigned char>(entry.front())) +
-                 ", which this ticketd does not know"};
+    return Error{formatted("a command for service {}, which this ticketd does not know",
+                           static_cast<unsigned char>(entry.front()))};
   }
   return machine->decode(entry);
 }
@@ -59,8 +60,8 @@ Status StateMachines::match(const Census& census, const Position& position) cons
     }
   }
   if (census.digest() + counters_hash(position) != position.digest) {
-    return Error{"its records do not match their digest (as of log entry " +
-                 std::to_string(position.index.value) + ")"};
+    return Error{formatted("its records do not match their digest (as of log entry {})",
+                           position.index.value)};
   }
   return {};
 }

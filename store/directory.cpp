@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/file_system.h"
@@ -68,7 +69,7 @@ Status make_directory(const std::string& path) {
 }
 
 Status write_holder(int descriptor, const std::string& path, const std::string& peer_address) {
-  const std::string text = std::to_string(::getpid()) + "\n" + peer_address + "\n";
+  const std::string text = formatted("{}\n{}\n", ::getpid(), peer_address);
   // Overwrite first and truncate afterwards, so that readers never see an empty file.
   if (::pwrite(descriptor, text.data(), text.size(), 0) != static_cast<ssize_t>(text.size()) ||
       ::ftruncate(descriptor, static_cast<off_t>(text.size())) != 0) {
@@ -127,10 +128,10 @@ Status check_ours(const std::string& path) {
       (exists(database) && holds_our_schema(database))) {
     return {};
   }
-  return Error{"the files in " + path + " do not belong to ticketd: '" +
-               std::string(kDatabaseFile) + "' and '" + std::string(kJournalFile) +
-               "' are missing or not in ticketd's format. Nothing was removed. If the files are "
-               "the remains of a node, remove them by hand"};
+  return Error{formatted(
+      "the files in {} do not belong to ticketd: '{}' and '{}' are missing or not in ticketd's "
+      "format. Nothing was removed. If the files are the remains of a node, remove them by hand",
+      path, kDatabaseFile, kJournalFile)};
 }
 
 }  // namespace
@@ -228,7 +229,7 @@ Status DirectoryLock::touch() const {
   (void)::futimens(descriptor_.number(), nullptr);
   if (::fsync(descriptor_.number()) == 0 || errno == ENOSPC || errno == EDQUOT) return {};
   const std::string reason = std::strerror(errno);
-  return Error{"cannot flush " + in_directory(path_, kLockFile) + ": " + reason};
+  return Error{formatted("cannot flush {}: {}", in_directory(path_, kLockFile), reason)};
 }
 
 bool holds_data(const std::string& path) {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/random_id.h"
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/files/mapping_faults.h"
@@ -349,9 +350,10 @@ Result<std::unique_ptr<LmdbDisk>> LmdbDisk::open(DirectoryLock lock, DiskOptions
   }
   ENSURE_EQ(lock.path(), options.path);
   if (is_half_restored(options.path)) {
-    return Error{"a restore into " + options.path +
-                 " was interrupted, so there is no node to start: run `ticketd restore` again, or "
-                 "remove the remains with `ticketd drop`"};
+    return Error{
+        formatted("a restore into {} was interrupted, so there is no node to start: run `ticketd "
+                  "restore` again, or remove the remains with `ticketd drop`",
+                  options.path)};
   }
   // Create this object before reading the first page, because any page may be unreadable.
   auto faults = std::make_unique<MappingFaults>(in_directory(options.path, kDatabaseFile));

@@ -7,6 +7,7 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/random_id.h"
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/file_system.h"
 #include "store/files/layout.h"
@@ -134,10 +135,9 @@ Status check_map(const OpenStore& store, const DiskOptions& options) {
       (outgrown && *outgrown && ByteReader(**outgrown).u64() <= options.map_bytes);
   if (!fits || needed > file_bytes_max(options.map_bytes)) {
     constexpr std::uint64_t kMegabyte = 1 << 20;
-    return Error{"the database in " + options.path + " is larger than --db-size " +
-                 std::to_string(options.map_bytes / kMegabyte) +
-                 " allows: start with at least --db-size " +
-                 std::to_string((needed + kMegabyte - 1) / kMegabyte)};
+    return Error{formatted(
+        "the database in {} is larger than --db-size {} allows: start with at least --db-size {}",
+        options.path, options.map_bytes / kMegabyte, (needed + kMegabyte - 1) / kMegabyte)};
   }
   return {};
 }
@@ -146,7 +146,7 @@ Result<File> open_journal(const DiskOptions& options, const MetaRecord& record) 
   const std::string path = in_directory(options.path, kJournalFile);
   if (!exists(path)) {
     if (record.journal.epoch > 0) {
-      return damage_error("the journal " + path + " is missing");
+      return damage_error(formatted("the journal {} is missing", path));
     }
     if (Status created = replace_journal(options, record.journal_id); !created) {
       return created.error();
@@ -344,14 +344,13 @@ Status LmdbDisk::begin_repair(const DirectoryLock& lock, const DiskOptions& opti
       create_new_database(options, identity.is_admitted() ? std::optional(identity) : std::nullopt);
   return created ? replace_damaged(lock) : created;
 } catch (const DatabaseError& error) {
-  return Error{"cannot create a new database in " + options.path + ": " + error.what()};
+  return Error{formatted("cannot create a new database in {}: {}", options.path, error.what())};
 }
 
 Result<OpenStore> open_store(const DiskOptions& options) {
   if (options.map_bytes < kMapBytesMin) {
     return Error{
-      "--db-size is " + std::to_string(options.map_bytes) + " bytes; the minimum is " +
-          std::to_string(kMapBytesMin)};
+        formatted("--db-size is {} bytes; the minimum is {}", options.map_bytes, kMapBytesMin)};
   }
   if (Status allowed = check_limits(options.map_bytes); !allowed) {
     return allowed.error();
@@ -374,9 +373,9 @@ Result<OpenStore> open_store(const DiskOptions& options) {
       if (exists(reserve) && remove_file(reserve)) {
         return open_store(options);
       }
-      return Error{
-          "no space to open " + options.path + " (" + error.what() + "): " +
-          (error.code() == MDB_MAP_FULL ? "start with a larger --db-size" : "free up disk space")};
+      return Error{formatted(
+          "no space to open {} ({}): {}", options.path, error.what(),
+          error.code() == MDB_MAP_FULL ? "start with a larger --db-size" : "free up disk space")};
     }
     // Damage can cause almost any error.
     const Result<Verified> whole =
@@ -386,7 +385,7 @@ Result<OpenStore> open_store(const DiskOptions& options) {
       const bool retries = !drops_log && remove_file(in_directory(options.path, kSealFile));
       return retries ? open_store(options) : damage_error(whole->log_damage);
     }
-    return Error{"cannot open the database in " + options.path + ": " + error.what()};
+    return Error{formatted("cannot open the database in {}: {}", options.path, error.what())};
   }
 }
 

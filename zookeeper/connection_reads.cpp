@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/text/format.h"
 #include "net/access/token.h"
 #include "services/tree/path.h"
 #include "zookeeper/connection.h"
@@ -87,7 +88,7 @@ void Connection::start_read(const Request& request, const tree::FindNode& find) 
       return end("it requested SASL, which is not supported");
     default:
       answer(Code::kUnimplemented);
-      return end("a request of unknown type: " + std::to_string(static_cast<std::int32_t>(op)));
+      return end(formatted("a request of unknown type: {}", static_cast<std::int32_t>(op)));
   }
 }
 

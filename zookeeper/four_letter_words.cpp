@@ -3,7 +3,6 @@
 #include <sys/resource.h>
 #include <sys/utsname.h>
 
-#include <array>
 #include <cstdio>
 #include <filesystem>
 #include <iterator>
@@ -11,6 +10,7 @@
 #include <set>
 #include <system_error>
 
+#include "base/text/format.h"
 #include "base/version.h"
 #include "zookeeper/server.h"
 
@@ -21,16 +21,10 @@ namespace {
 constexpr std::string_view kNotServing =
     "This ZooKeeper instance is not currently serving requests\n";
 
-std::string hex(std::uint64_t number) {
-  std::array<char, 20> text{};
-  std::snprintf(text.data(), text.size(), "0x%llx", static_cast<unsigned long long>(number));
-  return text.data();
-}
+std::string hex(std::uint64_t number) { return formatted("0x{:x}", number); }
 
 std::string decimal(double number) {
-  std::array<char, 40> text{};
-  std::snprintf(text.data(), text.size(), "%.4f", number);
-  std::string short_form = text.data();
+  std::string short_form = formatted("{:.4f}", number);
   short_form.erase(short_form.find_last_not_of('0') + 1);
   if (short_form.back() == '.') short_form.push_back('0');
   return short_form;
@@ -39,13 +33,12 @@ std::string decimal(double number) {
 /// Returns a version that looks like ZooKeeper's, because tools use it to decide which commands to
 /// send.
 std::string version() {
-  return "3.8.0-ticketd-" + std::string(ticketd::version()) + ", built on unknown";
+  return formatted("3.8.0-ticketd-{}, built on unknown", ticketd::version());
 }
 
 std::string short_line(const Connection& client) {
-  return " /" + client.address() + "[1](queued=" + std::to_string(client.waiting()) +
-         ",recved=" + std::to_string(client.counters().received) +
-         ",sent=" + std::to_string(client.counters().answered) + ")\n";
+  return formatted(" /{}[1](queued={},recved={},sent={})\n", client.address(), client.waiting(),
+                   client.counters().received, client.counters().answered);
 }
 
 std::size_t outstanding(const Server& server) {
@@ -57,18 +50,24 @@ std::size_t outstanding(const Server& server) {
 std::string server_lines(Server& server) {
   const Role role = server.role();
   const Counters& all = server.counters();
-  return "Latency min/avg/max: " + std::to_string(all.latency_min_ms) + "/" +
-         decimal(all.latency_average_ms()) + "/" + std::to_string(all.latency_max_ms) +
-         "\nReceived: " + std::to_string(all.received) + "\nSent: " + std::to_string(all.answered) +
-         "\nConnections: " + std::to_string(server.connections()) +
-         "\nOutstanding: " + std::to_string(outstanding(server)) +
-         "\nZxid: " + hex(server.tree().zxid()) + "\nMode: " + role.mode +
-         "\nNode count: " + std::to_string(server.tree().totals().nodes) + "\n" +
-         // Several requests can share a log entry, so the size of a single proposal is not known.
-         (role.mode == "leader" ? "Proposal sizes last/min/max: -1/-1/-1\n" : "");
+  // Several requests can share a log entry, so the size of a single proposal is not known.
+  const char* sizes = role.mode == "leader" ? "Proposal sizes last/min/max: -1/-1/-1\n" : "";
+  return formatted(
+      "Latency min/avg/max: {}/{}/{}\n"
+      "Received: {}\n"
+      "Sent: {}\n"
+      "Connections: {}\n"
+      "Outstanding: {}\n"
+      "Zxid: {}\n"
+      "Mode: {}\n"
+      "Node count: {}\n"
+      "{}",
+      all.latency_min_ms, decimal(all.latency_average_ms()), all.latency_max_ms, all.received,
+      all.answered, server.connections(), outstanding(server), hex(server.tree().zxid()), role.mode,
+      server.tree().totals().nodes, sizes);
 }
 
-std::string version_line() { return "Zookeeper version: " + version() + "\n"; }
+std::string version_line() { return formatted("Zookeeper version: {}\n", version()); }
 
 std::string say_stat(Server& server) {
   std::string text = version_line() + "Clients:\n";
@@ -126,11 +125,14 @@ std::string say_environment() {
 
 std::string say_settings(Server& server) {
   const tree::Options& limits = server.tree().options();
-  return "clientPort=" + std::to_string(server.port()) +
-         "\ntickTime=" + std::to_string(limits.timeout_min_ms / 2) +
-         "\nmaxClientCnxns=" + std::to_string(server.options().limits.connections_of_address) +
-         "\nminSessionTimeout=" + std::to_string(limits.timeout_min_ms) +
-         "\nmaxSessionTimeout=" + std::to_string(limits.timeout_max_ms) + "\n";
+  return formatted(
+      "clientPort={}\n"
+      "tickTime={}\n"
+      "maxClientCnxns={}\n"
+      "minSessionTimeout={}\n"
+      "maxSessionTimeout={}\n",
+      server.port(), limits.timeout_min_ms / 2, server.options().limits.connections_of_address,
+      limits.timeout_min_ms, limits.timeout_max_ms);
 }
 
 std::string say_clients(Server& server) {
@@ -138,18 +140,17 @@ std::string say_clients(Server& server) {
   server.visit_clients([&](const Connection& client) {
     text += short_line(client);
     text.erase(text.size() - 2);
-    text += ",sid=" + hex(client.session()) + ",to=" + std::to_string(client.timeout_ms()) +
-            ",minlat=" + std::to_string(client.counters().latency_min_ms) +
-            ",avglat=" + decimal(client.counters().latency_average_ms()) +
-            ",maxlat=" + std::to_string(client.counters().latency_max_ms) + ")\n";
+    text += formatted(",sid={},to={},minlat={},avglat={},maxlat={})\n", hex(client.session()),
+                      client.timeout_ms(), client.counters().latency_min_ms,
+                      decimal(client.counters().latency_average_ms()),
+                      client.counters().latency_max_ms);
   });
   return text + "\n";
 }
 
 std::string say_watches(const tree::Watches& watches) {
-  return std::to_string(watches.clients()) + " connections watching " +
-         std::to_string(watches.paths()) +
-         " paths\nTotal watches:" + std::to_string(watches.size()) + "\n";
+  return formatted("{} connections watching {} paths\nTotal watches:{}\n", watches.clients(),
+                   watches.paths(), watches.size());
 }
 
 /// Formats the groups as text: each heading is followed by its lines, indented with a tab.
@@ -164,16 +165,18 @@ std::string grouped(const std::map<std::string, std::vector<std::string>>& group
 
 std::string say_sessions(Server& server, const tree::Reader::Ephemerals& ephemerals) {
   const tree::Totals totals = server.tree().totals();
-  std::string text = "SessionTracker dump:\nGlobal Sessions(" + std::to_string(totals.sessions) +
-                     "), of which on this node:\n";
+  std::string text = formatted(
+      "SessionTracker dump:\nGlobal Sessions({}), of which on this node:\n", totals.sessions);
   server.visit_clients([&](const Connection& client) {
-    text += hex(client.session()) + "\t" + std::to_string(client.timeout_ms()) + "ms\n";
+    text += formatted("{}\t{}ms\n", hex(client.session()), client.timeout_ms());
   });
   std::map<std::string, std::vector<std::string>> owners;
   for (const auto& [session, paths] : ephemerals) owners[hex(session) + ":"] = paths;
-  return text + "ephemeral nodes dump:\nSessions with Ephemerals (" +
-         std::to_string(owners.size()) + "):\n" + grouped(owners) +
-         "Ephemeral nodes: " + std::to_string(totals.ephemerals) + "\n";
+  return formatted(
+      "{}ephemeral nodes dump:\n"
+      "Sessions with Ephemerals ({}):\n"
+      "{}Ephemeral nodes: {}\n",
+      text, owners.size(), grouped(owners), totals.ephemerals);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 
 namespace ticketd::zookeeper {
 
@@ -46,9 +47,9 @@ void Server::log_close(std::string_view why) {
   next_note_ = now + kBetweenNotes;
   const std::uint64_t others = std::exchange(unlogged_closes_, 0);
   logger::info("closed the connection of a ZooKeeper client: {}{}", why,
-               others == 0 ? ""
-                           : " (and " + std::to_string(others) +
-                                 " other connections since the last such message)");
+               others == 0
+                   ? ""
+                   : formatted(" (and {} other connections since the last such message)", others));
 }
 
 void Server::answer_word(std::string_view word, std::function<void(std::string)> done) {

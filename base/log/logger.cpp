@@ -2,11 +2,20 @@
 
 #include <spdlog/spdlog.h>
 
+#include <array>
+#include <utility>
+
+#include "base/text/format.h"
+
 namespace ticketd::logger {
 
-void write(spdlog::level::level_enum level, fmt::string_view format, fmt::format_args arguments) {
+void write(Level level, std::string_view format, std::format_args arguments) {
+  static constexpr std::array kLevels{spdlog::level::debug, spdlog::level::info,
+                                      spdlog::level::warn, spdlog::level::err,
+                                      spdlog::level::critical};
+  const spdlog::level::level_enum theirs = kLevels[std::to_underlying(level)];
   spdlog::logger& log = *spdlog::default_logger_raw();
-  if (log.should_log(level)) log.log(level, spdlog::string_view_t(fmt::vformat(format, arguments)));
+  if (log.should_log(theirs)) log.log(theirs, spdlog::string_view_t(vformatted(format, arguments)));
 }
 
 bool is_debugging() { return spdlog::default_logger_raw()->should_log(spdlog::level::debug); }

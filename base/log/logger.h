@@ -1,31 +1,36 @@
-// Writes lines to the program's log. Formats use the syntax of the fmt library:
+// Writes lines to the program's log. Formats are those of base/text/format.h:
 //
 //   logger::warn("node {} does not respond", id);
 #pragma once
 
-#include <spdlog/common.h>
+#include <cstdint>
+#include <format>
+#include <string_view>
 
 namespace ticketd::logger {
 
-/// Not a template, so that fmt's formatter is compiled only once.
-void write(spdlog::level::level_enum level, fmt::string_view format, fmt::format_args arguments);
+enum class Level : std::uint8_t { kDebug, kInfo, kWarning, kError, kCritical };
 
-template <spdlog::level::level_enum kLevel>
-struct Level {
+/// Not a template, so that callers need none of spdlog's headers.
+void write(Level level, std::string_view format, std::format_args arguments);
+
+template <Level kLevel>
+struct Writer {
   template <class... Arguments>
-  void operator()(fmt::format_string<Arguments...> format, Arguments&&... arguments) const {
-    write(kLevel, format, fmt::make_format_args(arguments...));
+  void operator()(std::format_string<const Arguments&...> format,
+                  const Arguments&... arguments) const {
+    write(kLevel, format.get(), std::make_format_args(arguments...));
   }
 };
 
 /// Returns true if debug lines are logged. A reload of the options can change that.
 bool is_debugging();
 
-inline constexpr Level<spdlog::level::debug> debug;
-inline constexpr Level<spdlog::level::info> info;
-inline constexpr Level<spdlog::level::warn> warn;
-inline constexpr Level<spdlog::level::err> error;
-inline constexpr Level<spdlog::level::critical> critical;
+inline constexpr Writer<Level::kDebug> debug;
+inline constexpr Writer<Level::kInfo> info;
+inline constexpr Writer<Level::kWarning> warn;
+inline constexpr Writer<Level::kError> error;
+inline constexpr Writer<Level::kCritical> critical;
 
 }  // namespace ticketd::logger
 

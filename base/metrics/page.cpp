@@ -1,9 +1,7 @@
 #include "base/metrics/page.h"
 
-#include <array>
-#include <cstdio>
-
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::metrics {
 
@@ -24,11 +22,7 @@ std::string_view name_of(Kind kind) {
 /// Formats the exact number of seconds, without trailing zeros.
 std::string seconds(std::chrono::nanoseconds time) {
   constexpr std::int64_t kSecond = 1'000'000'000;
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%lld.%09lld",
-                static_cast<long long>(time.count() / kSecond),
-                static_cast<long long>(time.count() % kSecond));
-  std::string result = text.data();
+  std::string result = formatted("{}.{:09}", time.count() / kSecond, time.count() % kSecond);
   result.erase(result.find_last_not_of('0') + 1);
   if (result.back() == '.') result.pop_back();
   return result;

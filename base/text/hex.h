@@ -1,18 +1,14 @@
 // Formats ids and digests.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <cstdio>
 #include <string>
+
+#include "base/text/format.h"
 
 namespace ticketd {
 
 /// Returns 16 hexadecimal digits.
-inline std::string hex(std::uint64_t value) {
-  std::array<char, 17> text{};
-  std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(value));
-  return text.data();
-}
+inline std::string hex(std::uint64_t value) { return formatted("{:016x}", value); }
 
 }  // namespace ticketd

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/utf8.h"
 
 namespace ticketd {
@@ -56,7 +57,7 @@ Result<TextDecoder> TextDecoder::open(std::string_view encoding) {
     if (reinterpret_cast<std::intptr_t>(opened) != -1)
       return TextDecoder({opened, ::iconv_close}, encoding);
   }
-  return Error{"this system does not know the encoding '" + escaped(encoding) + "'"};
+  return Error{formatted("this system does not know the encoding '{}'", escaped(encoding))};
 }
 
 Result<std::string> TextDecoder::decode(std::string_view saved, bool is_last) {
@@ -98,12 +99,12 @@ Status TextDecoder::append(std::string_view converted, std::string& text) {
       static_cast<std::size_t>(std::ranges::count(std::string_view(text).substr(before), '\n'));
   if (end == converted.size()) return {};
   if (converted[end] != '\0') return misfit();
-  return Error{"line " + std::to_string(line_) + " has a zero byte, so it is not text in " +
-               escaped(encoding_)};
+  return Error{
+      formatted("line {} has a zero byte, so it is not text in {}", line_, escaped(encoding_))};
 }
 
 Error TextDecoder::misfit() const {
-  return Error{"line " + std::to_string(line_) + " is not " + escaped(encoding_)};
+  return Error{formatted("line {} is not {}", line_, escaped(encoding_))};
 }
 
 Result<std::string> plain_text(std::string_view saved) {

@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 
 namespace ticketd {
 
@@ -28,7 +29,8 @@ Result<TextFile> TextFile::open_input(const std::string& path, std::size_t bytes
 
 Result<TextFile> TextFile::adopt(std::FILE* opened, const std::string& path,
                                  std::size_t bytes_max) {
-  if (opened == nullptr) return Error{"cannot open '" + path + "': " + std::strerror(errno)};
+  if (opened == nullptr)
+    return Error{formatted("cannot open '{}': {}", path, std::strerror(errno))};
   TextFile file;
   file.path_ = path;
   file.file_.reset(opened, [](std::FILE* each) { std::fclose(each); });
@@ -43,8 +45,8 @@ Result<TextFile> TextFile::adopt(std::FILE* opened, const std::string& path,
 
 Status TextFile::check_size() const {
   if (size() <= bytes_max_) return {};
-  return Error{"'" + path_ + "' is larger than " + std::to_string(bytes_max_ >> 20) +
-               " MiB: check that it is the right file"};
+  return Error{formatted("'{}' is larger than {} MiB: check that it is the right file", path_,
+                         bytes_max_ >> 20)};
 }
 
 Result<std::string> TextFile::read(std::size_t bytes) {
@@ -54,7 +56,8 @@ Result<std::string> TextFile::read(std::size_t bytes) {
     const std::size_t count =
         std::fread(part.data(), 1, std::min(part.size(), bytes - text.size()), file_.get());
     if (std::ferror(file_.get()) != 0) {
-      if (errno != EAGAIN) return Error{"cannot read '" + path_ + "': " + std::strerror(errno)};
+      if (errno != EAGAIN)
+        return Error{formatted("cannot read '{}': {}", path_, std::strerror(errno))};
       // An inherited descriptor may be nonblocking.
       pollfd readable{::fileno(file_.get()), POLLIN, 0};
       ::poll(&readable, 1, -1);

@@ -65,10 +65,10 @@ std::optional<std::uint64_t> from_utc(const std::string& text) {
 }
 
 std::string span(std::uint64_t seconds) {
-  if (seconds < 2 * kMinute) return std::to_string(seconds) + " s";
-  if (seconds < 2 * kHour) return std::to_string(seconds / kMinute) + " min";
-  if (seconds < 2 * kDay) return std::to_string(seconds / kHour) + " h";
-  return std::to_string(seconds / kDay) + " d";
+  if (seconds < 2 * kMinute) return formatted("{} s", seconds);
+  if (seconds < 2 * kHour) return formatted("{} min", seconds / kMinute);
+  if (seconds < 2 * kDay) return formatted("{} h", seconds / kHour);
+  return formatted("{} d", seconds / kDay);
 }
 
 }  // namespace ticketd

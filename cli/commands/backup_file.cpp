@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "base/text/times.h"
 #include "cli/console.h"
@@ -25,18 +26,18 @@ Result<BackupOutput> BackupOutput::open(const std::string& path) {
   std::error_code ignored;
   const std::filesystem::file_status there = std::filesystem::status(path, ignored);
   if (std::filesystem::is_directory(there)) {
-    return Error{"'" + path + "' is a directory: give the name of a file in it"};
+    return Error{formatted("'{}' is a directory: give the name of a file in it", path)};
   }
   // Refuse devices and directories, because the final rename would replace them.
   if (std::filesystem::exists(there) && !std::filesystem::is_regular_file(there)) {
-    return Error{"'" + path +
-                 "' is a device or a pipe: use - to write the backup to standard output"};
+    return Error{formatted(
+        "'{}' is a device or a pipe: use - to write the backup to standard output", path)};
   }
   const std::string part = output.part();
   output.lock_ = ::open(part.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
   if (output.lock_ < 0) return store::system_error("open", part, errno);
   if (::flock(output.lock_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return Error{"another backup to '" + path + "' is in progress"};
+    return Error{formatted("another backup to '{}' is in progress", path)};
   }
   Result<store::File> file = store::File::open(part, store::File::Mode::kCreate);
   if (!file) return file.error();
@@ -74,12 +75,13 @@ Result<std::unique_ptr<BackupReader>> BackupReader::open(const std::string& path
   // Check before the file is opened, because opening a named pipe waits for a writer.
   std::error_code ignored;
   if (path == "-" || std::filesystem::is_other(path, ignored)) {
-    return Error{"cannot read a backup from '" + path +
-                 "': this command needs a file, not a pipe or a device. Save the backup "
-                 "to a file, and give its name"};
+    return Error{
+        formatted("cannot read a backup from '{}': this command needs a file, not a pipe or a "
+                  "device. Save the backup to a file, and give its name",
+                  path)};
   }
   if (std::filesystem::is_directory(path, ignored)) {
-    return Error{"'" + path + "' is a directory: give the name of a backup file"};
+    return Error{formatted("'{}' is a directory: give the name of a backup file", path)};
   }
   Result<store::File> file = store::File::open(path, store::File::Mode::kRead);
   if (!file) return file.error();
@@ -97,17 +99,19 @@ Result<store::SnapshotReader> BackupReader::snapshot() const {
 }
 
 Error BackupReader::unusable(const Error& reason) const {
-  return Error{reason.message + ". Use another backup. This one was written by ticketd " +
-               escaped(preface().program) +
-               ". If your ticketd is older, try again with the version that wrote the backup"};
+  return Error{
+      formatted("{}. Use another backup. This one was written by ticketd {}. If your ticketd is "
+                "older, try again with the version that wrote the backup",
+                reason.message, escaped(preface().program))};
 }
 
 std::string origin(const store::BackupPreface& preface) {
   const std::uint64_t now = now_s();
-  return "cluster " + hex(preface.cluster_id) + " and was made at " + utc(preface.time_s) + " (" +
-         (now < preface.time_s ? "in the future, by this machine's clock"
-                               : span(now - preface.time_s) + " ago") +
-         ") by ticketd " + escaped(preface.program);
+  return formatted("cluster {} and was made at {} ({}) by ticketd {}", hex(preface.cluster_id),
+                   utc(preface.time_s),
+                   now < preface.time_s ? "in the future, by this machine's clock"
+                                        : span(now - preface.time_s) + " ago",
+                   escaped(preface.program));
 }
 
 }  // namespace ticketd::cli

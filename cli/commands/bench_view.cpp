@@ -1,9 +1,9 @@
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "cli/commands/bench_view.h"
 
 #include <array>
 #include <cmath>
-#include <cstdio>
 #include <vector>
 
 namespace ticketd::cli {
@@ -23,11 +23,7 @@ double micros(std::uint64_t nanos) { return micros(static_cast<double>(nanos)); 
 
 double seconds(load::Nanos nanos) { return static_cast<double>(nanos) / 1e9; }
 
-std::string fixed(double value, int digits) {
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%.*f", digits, value);
-  return text.data();
-}
+std::string fixed(double value, int digits) { return formatted("{:.{}f}", value, digits); }
 
 /// Formats a number with separators, such as "1,234,567".
 std::string grouped(double value) {
@@ -45,10 +41,7 @@ const char* protocol_name(load::Protocol protocol) {
 }
 
 std::string line(const std::string& name, const std::string& value, const std::string& more = "") {
-  std::array<char, 512> text{};
-  std::snprintf(text.data(), text.size(), "%-16s %14s  %s", name.c_str(), value.c_str(),
-                more.c_str());
-  std::string out = text.data();
+  std::string out = formatted("{:<16} {:>14}  {}", name, value, more);
   out.erase(out.find_last_not_of(' ') + 1);
   return out + "\n";
 }
@@ -56,15 +49,16 @@ std::string line(const std::string& name, const std::string& value, const std::s
 }  // namespace
 
 std::string bench_text(const load::Options& options, const load::Report& report) {
-  std::string load = grouped(options.clients) + " clients, pipeline " + grouped(options.pipeline);
+  std::string load =
+      formatted("{} clients, pipeline {}", grouped(options.clients), grouped(options.pipeline));
   if (options.work.batch != 0) {
-    load += ", " + grouped(options.work.batch) + " operations in a request";
+    load += formatted(", {} operations in a request", grouped(options.work.batch));
   }
   if (options.rate != 0) {
-    load += ", " + grouped(options.rate) + " requests a second";
+    load += formatted(", {} requests a second", grouped(options.rate));
   }
-  std::string out = load + ", " + fixed(seconds(report.duration), 2) + " s over " +
-                    protocol_name(options.work.protocol) + "\n\n";
+  std::string out = formatted("{}, {} s over {}\n\n", load, fixed(seconds(report.duration), 2),
+                              protocol_name(options.work.protocol));
   out += line("operations/s", grouped(report.done_per_second()));
   out += line("operations", grouped(report.done()));
   if (options.work.takes_tickets() && options.work.count > 1) {
@@ -80,7 +74,7 @@ std::string bench_text(const load::Options& options, const load::Report& report)
     out += line("unsent", grouped(report.unsent));
   }
   if (!report.first_failure.empty()) {
-    out += "first failure    " + report.first_failure + "\n";
+    out += formatted("first failure    {}\n", report.first_failure);
   }
   out += "\nlatency\n" + line("  mean", fixed(micros(report.latency.mean()), 1), "us");
   for (const Quantile& quantile : kQuantiles) {
@@ -130,9 +124,9 @@ std::string bench_json(const load::Options& options, const load::Report& report)
 }
 
 std::string progress_line(const load::Progress& progress) {
-  std::string out = fixed(seconds(progress.elapsed), 0) + " s: " + grouped(progress.done) +
-                    "/s, p50 " + fixed(micros(progress.p50), 1) + " us, p99 " +
-                    fixed(micros(progress.p99), 1) + " us";
+  std::string out = formatted("{} s: {}/s, p50 {} us, p99 {} us",
+                              fixed(seconds(progress.elapsed), 0), grouped(progress.done),
+                              fixed(micros(progress.p50), 1), fixed(micros(progress.p99), 1));
   if (progress.failed != 0) {
     out += ", not done " + grouped(progress.failed);
   }

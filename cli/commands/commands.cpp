@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "base/version.h"
 #include "cli/commands/command_line.h"
@@ -113,7 +114,7 @@ struct Runner {
   }
   int operator()(const KeyCommand&) const { return key(); }
   int operator()(const VersionCommand&) const {
-    return print("ticketd " + std::string(version()) + "\n");
+    return print(formatted("ticketd {}\n", version()));
   }
   int operator()(const LeaveCommand& command) const {
     return ask(command, change_time(command.timeout), leave);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "base/text/times.h"
 #include "base/version.h"
@@ -32,7 +33,7 @@ Result<std::string> read_rest(store::SnapshotReader& snapshot) {
     for (const services::Record& record : *block) contents.add(record);
   }
   const services::Position& position = snapshot.header().state.position;
-  return contents.text(position) + ", log index " + std::to_string(position.index.value);
+  return formatted("{}, log index {}", contents.text(position), position.index.value);
 }
 
 Result<std::string> verified_contents(const BackupReader& backup) {
@@ -71,8 +72,8 @@ Status check_replaceable(const std::string& file, const MemberSnapshot& member) 
   if (!old || (*old)->preface().cluster_id == member.cluster_id()) return {};
   const std::string why = why_not_successor(member, (*old)->preface().cluster_id);
   if (why.empty() || !verified_contents(**old)) return {};
-  return Error{"no backup was made: '" + file + "' is from " + origin((*old)->preface()) +
-               ". The running cluster " + hex(member.cluster_id()) + " " + why};
+  return Error{formatted("no backup was made: '{}' is from {}. The running cluster {} {}", file,
+                         origin((*old)->preface()), hex(member.cluster_id()), why)};
 }
 
 /// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.
@@ -112,13 +113,12 @@ int backup(const BackupCommand& command, RpcClient& rpc) {
     print_note("the backup is complete, but the cluster could not be notified of it: " +
                noted.error().message);
   }
-  const std::string done =
-      "backup of " + *written + ": " + std::to_string(output->bytes()) + " bytes";
+  const std::string done = formatted("backup of {}: {} bytes", *written, output->bytes());
   if (command.file == "-") {
     print_note(done);
     return server::kExitOk;
   }
-  return print(done + " in '" + command.file + "'\n");
+  return print(formatted("{} in '{}'\n", done, command.file));
 }
 
 int verify_backup(const VerifyBackupCommand& command) {
@@ -126,8 +126,8 @@ int verify_backup(const VerifyBackupCommand& command) {
   if (!backup) return fail(backup.error());
   const Result<std::string> contents = verified_contents(**backup);
   if (!contents) return fail(contents.error());
-  return print("the backup '" + command.file + "' is intact: " + *contents + "\nit is from " +
-               origin((*backup)->preface()) + "\n");
+  return print(formatted("the backup '{}' is intact: {}\nit is from {}\n", command.file, *contents,
+                         origin((*backup)->preface())));
 }
 
 }  // namespace ticketd::cli

@@ -1,6 +1,7 @@
 // status, remove, transfer, upgrade: commands for the members of a running cluster.
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
@@ -48,7 +49,8 @@ Result<FoundMember> member_of(RpcClient& rpc, const Addresses& contacts, raft::N
   if (!members) return without_leader(rpc, members.error());
   const raft::Member* member = members->find_node(node);
   if (member == nullptr) {
-    return Error{node_name(node) + " is not a member; the members are " + list_members(*members)};
+    return Error{formatted("{} is not a member; the members are {}", node_name(node),
+                           list_members(*members))};
   }
   FoundMember found{*member, {}, contacts};
   for (const raft::Member& other : members->members()) {
@@ -62,8 +64,9 @@ Result<FoundMember> member_of(RpcClient& rpc, const Addresses& contacts, raft::N
 }
 
 std::string removal_text(const raft::Member& member) {
-  return node_name(member.id.node) + " (" + member.addresses.peer +
-         ") was removed from the cluster; to destroy its data, run `ticketd drop` there\n";
+  return formatted(
+      "{} ({}) was removed from the cluster; to destroy its data, run `ticketd drop` there\n",
+      node_name(member.id.node), member.addresses.peer);
 }
 
 /// Returns the address that `status --live` checks.
@@ -73,12 +76,13 @@ Result<std::string> address_to_check(const LiveCommand& command) {
   const std::string& path = target.directory.path;
   if (const auto holder = running_node(path, target.timeout)) {
     if (!holder->peer_address.empty()) return holder->peer_address;
-    return Error{"process " + std::to_string(holder->pid) + " is still starting on '" + path +
-                 "'; try again"};
+    return Error{formatted("process {} is still starting on '{}'; try again", holder->pid, path)};
   }
   if (command.path_typed && store::check_access(path)) {
-    return Error{"no node is running in the data directory '" + path +
-                 "'; choose another directory with --path, or a node with --peer HOST:PORT"};
+    return Error{
+        formatted("no node is running in the data directory '{}'; choose another directory with "
+                  "--path, or a node with --peer HOST:PORT",
+                  path)};
   }
   // No running node was found in the directory, so try --raft-port on this machine. The node may
   // use a different --path, or this user may not be allowed to open its lock file.
@@ -113,7 +117,7 @@ int live(const LiveCommand& command) {
   const Result<std::string> address = address_to_check(command);
   if (!address) return fail(address.error());
   const Status live = net::check_live(*address, deadline);
-  return live ? print("the node at " + *address + " is alive\n") : fail(live.error());
+  return live ? print(formatted("the node at {} is alive\n", *address)) : fail(live.error());
 }
 
 int remove(const RemoveCommand& command, RpcClient& rpc) {
@@ -145,9 +149,10 @@ int remove_unlisted(const RemoveUnlistedCommand& command, RpcClient& rpc) {
   if (unlisted.empty()) return print("all voters are on the --cluster list\n");
   // A mistyped list must not remove the members that it means.
   if (!not_voting.empty()) {
-    return fail(Error{"nothing was removed, because " + not_voting.front() +
-                      " is on the --cluster list, but is not a voter; the members are " +
-                      list_members(*configuration)});
+    return fail(
+        Error{formatted("nothing was removed, because {} is on the --cluster list, but is not a "
+                        "voter; the members are {}",
+                        not_voting.front(), list_members(*configuration))});
   }
   for (const raft::Member& member : unlisted) {
     rpc.renew();

@@ -1,12 +1,12 @@
 // copy-tree: copies a tree of nodes from one cluster to another.
 #include <unistd.h>
 
-#include <array>
 #include <chrono>
 #include <cstdio>
 #include <sstream>
 #include <utility>
 
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
@@ -44,10 +44,7 @@ Result<std::vector<std::string>> read_proofs(const std::string& file) {
 }
 
 std::string report_line(const char* name, std::uint64_t count, const std::string& more = "") {
-  std::array<char, 512> text{};
-  std::snprintf(text.data(), text.size(), "%-12s %10llu  %s", name,
-                static_cast<unsigned long long>(count), more.c_str());
-  std::string out = text.data();
+  std::string out = formatted("{:<12} {:>10}  {}", name, count, more);
   out.erase(out.find_last_not_of(' ') + 1);
   return out + "\n";
 }
@@ -89,9 +86,9 @@ std::string copy_json(const copy::Options& options, const copy::Report& report) 
 }
 
 std::string copy_progress(const copy::Report& report) {
-  return "compared " + std::to_string(report.compared) + " nodes, created " +
-         std::to_string(report.created) + ", changed " + std::to_string(report.changed) +
-         (report.failed > 0 ? ", failed " + std::to_string(report.failed) : "");
+  return formatted("compared {} nodes, created {}, changed {}{}", report.compared, report.created,
+                   report.changed,
+                   report.failed > 0 ? formatted(", failed {}", report.failed) : "");
 }
 
 /// Prints progress on standard error, at most once a second. On a terminal, each line replaces the
@@ -134,7 +131,7 @@ class CopyProgress {
 void print_failures(const copy::Report& report) {
   for (const copy::Failure& each : report.failures) print_error(each.path + ": " + each.why);
   if (report.failed > report.failures.size()) {
-    print_error("and " + std::to_string(report.failed - report.failures.size()) + " more nodes");
+    print_error(formatted("and {} more nodes", report.failed - report.failures.size()));
   }
 }
 
@@ -164,7 +161,7 @@ int copy_tree(const CopyTreeCommand& command) {
   for (copy::Session::Options* side : {&options.from, &options.to}) {
     const char* const name = side == &options.from ? "source" : "target";
     side->on_outage = [name](const std::string& why) {
-      print_error(std::string("the ") + name + " is unavailable: " + why + "; still trying");
+      print_error(formatted("the {} is unavailable: {}; still trying", name, why));
     };
     // With --follow, never stop trying to reconnect.
     if (options.follow) side->timeout = std::chrono::hours(24 * 365);

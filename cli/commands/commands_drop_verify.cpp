@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "base/text/format.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/progress.h"
@@ -21,14 +22,15 @@ namespace {
 std::string runs(const std::string& directory_in_words, const std::string& path,
                  const std::string& advice) {
   const auto holder = store::DirectoryLock::holder(path);
-  return "the node in " + directory_in_words + " is running" +
-         (holder ? " (pid " + std::to_string(holder->pid) + ")" : "") + ": " + advice;
+  return formatted("the node in {} is running{}: {}", directory_in_words,
+                   holder ? formatted(" (pid {})", holder->pid) : "", advice);
 }
 
 std::string running(const Directory& directory) {
-  return runs(directory.in_words(), directory.path,
-              directory.commands.stop_first() + ", or remove it from its cluster with `" +
-                  directory.commands.with_options("ticketd leave") + "`");
+  return runs(
+      directory.in_words(), directory.path,
+      formatted("{}, or remove it from its cluster with `{}`", directory.commands.stop_first(),
+                directory.commands.with_options("ticketd leave")));
 }
 
 Result<store::Verified> check(const std::string& path) {
@@ -46,17 +48,19 @@ int drop(const DropCommand& command) {
   if (Status access = store::check_access(path); !access) return fail(access.error());
   if (store::DirectoryLock::holder(path)) return fail(running(command.directory));
   if (!store::holds_data(path)) {
-    return fail("No database available in " + command.directory.in_words() +
-                ": there is nothing to drop" + command.directory.commands.for_service());
+    return fail(formatted("No database available in {}: there is nothing to drop{}",
+                          command.directory.in_words(), command.directory.commands.for_service()));
   }
   if (command.yes) {
     print_note("destroying the data in " + command.directory.in_words());
   } else if (::isatty(STDIN_FILENO) == 0) {
-    return fail("drop destroys the data in " + command.directory.in_words() + ": add " +
-                command.directory.commands.confirmation() + " to confirm");
-  } else if (!agrees("Destroy all data of the node in " + command.directory.in_words() +
-                     "? Its cluster will still count this node as a member;\n"
-                     "to remove the node from the cluster first, use `ticketd leave`. Continue?")) {
+    return fail(formatted("drop destroys the data in {}: add {} to confirm",
+                          command.directory.in_words(), command.directory.commands.confirmation()));
+  } else if (!agrees(formatted(
+                 "Destroy all data of the node in {}? Its cluster will still count this node as a "
+                 "member;\n"
+                 "to remove the node from the cluster first, use `ticketd leave`. Continue?",
+                 command.directory.in_words()))) {
     return fail("nothing was destroyed");
   }
   const store::AsOwner as_owner(path);
@@ -64,21 +68,23 @@ int drop(const DropCommand& command) {
   if (!lock) return fail(lock.error());
   if (!*lock) return fail(running(command.directory));
   if (Status destroyed = store::destroy(std::move(**lock)); !destroyed) {
-    return fail("'" + path + "' was not destroyed: " + destroyed.error().message);
+    return fail(formatted("'{}' was not destroyed: {}", path, destroyed.error().message));
   }
   print_note(command.directory.commands.after_drop());
-  return print("the data in '" + path + "' was destroyed\n");
+  return print(formatted("the data in '{}' was destroyed\n", path));
 }
 
 int verify(const VerifyCommand& command) {
   const std::string& path = command.path;
   if (Status access = store::check_access(path); !access) return fail(access.error());
   if (!store::holds_data(path)) {
-    return fail("No database available in '" + path + "': there is nothing to verify");
+    return fail(formatted("No database available in '{}': there is nothing to verify", path));
   }
   if (store::is_half_restored(path)) {
-    return fail("a restore into '" + path +
-                "' was interrupted, so there is no node to verify: run `ticketd restore` again");
+    return fail(
+        formatted("a restore into '{}' was interrupted, so there is no node to verify: run "
+                  "`ticketd restore` again",
+                  path));
   }
   const store::AsOwner as_owner(path);
   auto lock = store::DirectoryLock::acquire_to_read(path);
@@ -100,8 +106,8 @@ int verify(const VerifyCommand& command) {
   }
   // If a newer ticketd wrote the last entries, only the database can be described.
   const Result<std::string> contents = replica::contents_of_directory(path);
-  return print("the data in '" + path + "' is intact: " + (contents ? *contents : found->contents) +
-               "\n");
+  return print(
+      formatted("the data in '{}' is intact: {}\n", path, contents ? *contents : found->contents));
 }
 
 }  // namespace ticketd::cli

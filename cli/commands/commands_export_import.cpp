@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/format.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/lists/number_list.h"
@@ -95,12 +96,13 @@ struct Compared {
     const std::string key = shown_key(listed.sequence) + "  ";
     const std::string number = std::to_string(listed.last);
     if (is_higher() && !last) {
-      return key + "starts at " + std::to_string(beginning) +
-             " since a recovery or a restore, higher than " + number +
-             ". If the name was never used, add --never-used";
+      return formatted(
+          "{}starts at {} since a recovery or a restore, higher than {}. If the name was never "
+          "used, add --never-used",
+          key, beginning, number);
     }
-    if (is_higher()) return key + "stays at " + std::to_string(*last) + ", higher than " + number;
-    if (last == listed.last) return key + "stays at " + number;
+    if (is_higher()) return formatted("{}stays at {}, higher than {}", key, *last, number);
+    if (last == listed.last) return formatted("{}stays at {}", key, number);
     return key + (last ? std::to_string(*last) : "(new)") + " -> " + number;
   }
 };
@@ -181,9 +183,9 @@ Result<LeftAlone> move_all(const Numbers& numbers, const ImportCommand& command,
     const std::vector<ticket::Move> moves = next_batch(next, numbers.end());
     const Result<ticket::Imported> moved = move_some(moves, command, contacts, rpc);
     if (!moved) {
-      return Error{"the import stopped after " + std::to_string(done) + " of " +
-                   std::to_string(numbers.size()) + " sequences: " + moved.error().message +
-                   ". Run the same command again to continue"};
+      return Error{formatted(
+          "the import stopped after {} of {} sequences: {}. Run the same command again to continue",
+          done, numbers.size(), moved.error().message)};
     }
     if (moved->left_alone > 0 && left_alone.count < kHigherShown) {
       left_alone.name(comparison.compare(moves));
@@ -213,9 +215,11 @@ int dry_run(const Numbers& numbers, const ImportCommand& command, const Addresse
     }
     if (Status printed = print_result(text); !printed) return fail(printed.error());
   }
-  return print("dry run, nothing was changed\nsequences that would be at the listed number: " +
-               std::to_string(numbers.size() - higher) +
-               "\nsequences that are already higher: " + std::to_string(higher) + "\n");
+  return print(
+      formatted("dry run, nothing was changed\n"
+                "sequences that would be at the listed number: {}\n"
+                "sequences that are already higher: {}\n",
+                numbers.size() - higher, higher));
 }
 
 /// Exports with ordinary reads, for users without the permission to read a snapshot.
@@ -264,8 +268,9 @@ int import_numbers(const ImportCommand& command, RpcClient& rpc) {
   if (!left_alone) return fail(left_alone.error());
   for (const std::string& note : left_alone->notes) print_note(note);
   return print(
-      "sequences now at the listed number: " + std::to_string(numbers->size() - left_alone->count) +
-      "\nsequences that were already higher: " + std::to_string(left_alone->count) + "\n");
+      formatted("sequences now at the listed number: {}\n"
+                "sequences that were already higher: {}\n",
+                numbers->size() - left_alone->count, left_alone->count));
 }
 
 }  // namespace ticketd::cli

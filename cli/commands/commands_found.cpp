@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
@@ -27,10 +28,10 @@ int found(const FoundCommand& command, const net::Security& security) {
       const std::optional<net::Probed>& node = results[i].answer;
       if (node && node->state == State::kOpen) {
         return print(has_permitted ? "the new cluster is open\n"
-                                   : "nothing was changed: " + address + " has a cluster\n");
+                                   : formatted("nothing was changed: {} has a cluster\n", address));
       }
       if (node && replica::is_objection(node->waits_for)) {
-        objection = address + " is waiting for " + escaped(node->waits_for);
+        objection = formatted("{} is waiting for {}", address, escaped(node->waits_for));
       }
       if (!awaited.empty() || (node && node->state == State::kEmpty)) continue;
       awaited = node ? "the cluster to open" : address + ": " + escaped(results[i].silence);

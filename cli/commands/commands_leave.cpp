@@ -3,6 +3,7 @@
 // The order matters. While this node is a member, the cluster relies on the votes and entries in
 // its data. So nothing is destroyed until a linearizable read has returned a configuration without
 // this node. If anything fails before that, the data stays unchanged.
+#include "base/text/format.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/rpc/local_node.h"
@@ -38,9 +39,9 @@ std::string drop_advice(const Directory& directory) {
 
 Error last_voter(raft::NodeId node, const Directory& directory) {
   return Error{
-      node_name(node) +
-      " is the last voter, and the cluster cannot continue without it. To delete the cluster, " +
-      directory.commands.stop_first() + ", then run " + drop_advice(directory)};
+      formatted("{} is the last voter, and the cluster cannot continue without it. To delete the "
+                "cluster, {}, then run {}",
+                node_name(node), directory.commands.stop_first(), drop_advice(directory))};
 }
 
 /// Checks that the node that answered at `address` owns the data directory `path`. A different node
@@ -53,25 +54,27 @@ Status check_answering(const net::StatusReply& node, const std::string& address,
       node.self.incarnation == own->incarnation) {
     return {};
   }
-  return Error{"the data in '" + path + "' belongs to " + node_name(own->node) +
-               ", but the node running at " + address + " is " + node_name(node.self.node) +
-               (node.cluster_id == own->cluster_id ? "" : " of another cluster") +
-               ". Nothing was changed. Perhaps both nodes have the same --advertise and "
-               "--raft-port. Stop the node that should leave, and run the command again"};
+  return Error{
+      formatted("the data in '{}' belongs to {}, but the node running at {} is {}{}. Nothing was "
+                "changed. Perhaps both nodes have the same --advertise and --raft-port. Stop the "
+                "node that should leave, and run the command again",
+                path, node_name(own->node), address, node_name(node.self.node),
+                node.cluster_id == own->cluster_id ? "" : " of another cluster")};
 }
 
 Result<Leaver> running_leaver(const store::Holder& holder, const std::string& path,
                               RpcClient& rpc) {
-  const std::string process = "process " + std::to_string(holder.pid);
+  const std::string process = formatted("process {}", holder.pid);
   if (holder.peer_address.empty()) {
     return Error{process + " is still starting; wait until it is ready, or stop it"};
   }
   const Result<net::StatusReply> node =
       expect<net::StatusReply>(rpc.call(holder.peer_address, net::StatusCall{}, 2));
   if (!node) {
-    return Error{process + " is running, but does not respond: " + node.error().message +
-                 ". Nothing was changed. If the node is still waiting to join a cluster, stop it "
-                 "and run this command again"};
+    return Error{
+        formatted("{} is running, but does not respond: {}. Nothing was changed. If the node is "
+                  "still waiting to join a cluster, stop it and run this command again",
+                  process, node.error().message)};
   }
   if (Status same = check_answering(*node, holder.peer_address, path); !same) return same.error();
   Leaver leaver{node->self, node->cluster_id, {}, holder.peer_address};
@@ -86,10 +89,10 @@ Result<Leaver> running_leaver(const store::Holder& holder, const std::string& pa
 
 Result<Leaver> stopped_leaver(const StoredNode& stored, const Directory& directory) {
   if (!stored.identity || !stored.identity->is_admitted()) {
-    return Error{"the node in " + directory.in_words() +
-                 " never finished joining. If the cluster lists this node in `ticketd status`, "
-                 "remove it with `ticketd remove ID`. Then run " +
-                 drop_advice(directory)};
+    return Error{
+        formatted("the node in {} never finished joining. If the cluster lists this node in "
+                  "`ticketd status`, remove it with `ticketd remove ID`. Then run {}",
+                  directory.in_words(), drop_advice(directory))};
   }
   const raft::MemberId self{stored.identity->node, stored.identity->incarnation};
   if (stored.others.empty()) return last_voter(self.node, directory);
@@ -106,15 +109,15 @@ Result<Leaver> find_leaver(const LeaveCommand& command, RpcClient& rpc) {
       return running_leaver(*holder, path, rpc);
     }
     if (!store::holds_data(path)) {
-      return Error{"No database available in " + command.directory.in_words() +
-                   ": there is no node here to remove from a cluster" +
-                   command.directory.commands.for_service()};
+      return Error{
+          formatted("No database available in {}: there is no node here to remove from a cluster{}",
+                    command.directory.in_words(), command.directory.commands.for_service())};
     }
     const Result<std::optional<StoredNode>> stored = read_stored_node(command.directory);
     if (!stored) return stored.error();
     if (*stored) return stopped_leaver(**stored, command.directory);
   }
-  return Error{"the data directory '" + path + "' is in use; try again"};
+  return Error{formatted("the data directory '{}' is in use; try again", path)};
 }
 
 /// Tells the running node to expect its removal, so that it exits with code 0 instead of 3. If this
@@ -123,8 +126,10 @@ void announce_leaving(const Leaver& leaver, RpcClient& rpc) {
   if (leaver.running_at.empty()) return;
   const auto marked = expect<net::DoneReply>(rpc.call(leaver.running_at, net::LeaveCall{}, 2));
   if (!marked) {
-    print_note("the running node could not be notified of its removal (" + marked.error().message +
-               "), so it will exit with code 3 instead of 0");
+    print_note(
+        formatted("the running node could not be notified of its removal ({}), so it will exit "
+                  "with code 3 instead of 0",
+                  marked.error().message));
   }
 }
 
@@ -155,8 +160,8 @@ Status destroy_locked(store::DirectoryLock lock, const Leaver& leaver) {
   if (!identity) return identity.error();
   const raft::MemberId owner{identity->node, identity->incarnation};
   if (owner != leaver.self || identity->cluster_id != leaver.cluster_id) {
-    return Error{"it now belongs to a different node, " + node_name(owner.node) + ", incarnation " +
-                 std::to_string(owner.incarnation.value)};
+    return Error{formatted("it now belongs to a different node, {}, incarnation {}",
+                           node_name(owner.node), owner.incarnation.value)};
   }
   // Mark the directory first. Until its data is gone, the node knows that it was a member.
   const Result<store::File> mark = store::File::open(
@@ -177,9 +182,9 @@ Status destroy_data(const LeaveCommand& command, const Leaver& leaver, RpcClient
     rpc.pause(kBetweenLockPolls);
   }
   const auto holder = store::DirectoryLock::holder(path);
-  return Error{"process " + (holder ? std::to_string(holder->pid) : std::string("(unknown)")) +
-               " is still running in that directory: " + command.directory.commands.stop_first() +
-               ", then run " + drop_advice(command.directory)};
+  return Error{formatted("process {} is still running in that directory: {}, then run {}",
+                         holder ? std::to_string(holder->pid) : std::string("(unknown)"),
+                         command.directory.commands.stop_first(), drop_advice(command.directory))};
 }
 
 }  // namespace
@@ -189,20 +194,21 @@ int leave(const LeaveCommand& command, RpcClient& rpc) {
   const Result<Leaver> leaver = find_leaver(command, rpc);
   if (!leaver) return fail(leaver.error());
   rpc.expect_cluster(leaver->cluster_id);
-  print_note(node_name(leaver->self.node) + " in " + command.directory.in_words() +
-             " is leaving its cluster");
+  print_note(formatted("{} in {} is leaving its cluster", node_name(leaver->self.node),
+                       command.directory.in_words()));
   if (Status left = leave_cluster(*leaver, command.directory, rpc); !left) {
     return fail(left.error());
   }
   const std::string name = node_name(leaver->self.node);
   if (Status destroyed = destroy_data(command, *leaver, rpc); !destroyed) {
-    return fail(name + " has left its cluster, but its data in '" + path +
-                "' was not destroyed: " + destroyed.error().message);
+    return fail(formatted("{} has left its cluster, but its data in '{}' was not destroyed: {}",
+                          name, path, destroyed.error().message));
   }
   if (const std::string next = command.directory.commands.after_leaving(); !next.empty()) {
     print_note(next);
   }
-  return print(name + " has left its cluster, and its data in '" + path + "' was destroyed\n");
+  return print(
+      formatted("{} has left its cluster, and its data in '{}' was destroyed\n", name, path));
 }
 
 }  // namespace ticketd::cli

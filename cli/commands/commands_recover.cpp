@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
@@ -43,8 +44,8 @@ std::string others(const replica::RecoveryPlan& plan) {
   std::string text;
   for (const raft::Member& member : plan.members.members()) {
     if (member.id.node == plan.before.node) continue;
-    text += (text.empty() ? "" : ", ") + std::to_string(member.id.node.value) + " (" +
-            escaped(member.addresses.peer) + ")";
+    text += formatted("{}{} ({})", text.empty() ? "" : ", ", member.id.node.value,
+                      escaped(member.addresses.peer));
   }
   return text.empty() ? "none" : text;
 }
@@ -88,11 +89,12 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Sec
     if (status != nullptr && status->leader && status->cluster_id != plan.before.cluster_id &&
         replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
       const std::string at = escaped(place.address);
-      return Error{node_name(status->self.node) + " at " + at +
-                   " belongs to another cluster with the same data, which has a leader. Both "
-                   "clusters would issue the same numbers, so compare them. If your applications "
-                   "have moved to that cluster, run `ticketd drop` on this directory, and let this "
-                   "node join it. If it is an older cluster or a rehearsal, stop it first"};
+      return Error{formatted(
+          "{} at {} belongs to another cluster with the same data, which has a leader. Both "
+          "clusters would issue the same numbers, so compare them. If your applications have moved "
+          "to that cluster, run `ticketd drop` on this directory, and let this node join it. If it "
+          "is an older cluster or a rehearsal, stop it first",
+          node_name(status->self.node), at)};
     }
     // The node's own address counts too, because this directory may be a copy.
     if (status != nullptr && status->leader && status->cluster_id == plan.before.cluster_id) {
@@ -105,13 +107,13 @@ Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Sec
 }
 
 std::string node_summary(const replica::RecoveryPlan& plan, const Directory& directory) {
-  const std::string text =
-      "Node " + std::to_string(plan.before.node.value) + " in " + directory.in_words() +
-      " has a log up to index " + std::to_string(plan.last_index.value) + " of term " +
-      std::to_string(plan.last_term.value) + ". Entries are known to be committed up to index " +
-      std::to_string(plan.commit_index.value) +
-      (plan.must_rejoin ? ". The node may have lost later entries.\n" : ".\n");
-  return text + series_totals(plan) + "Other members: " + others(plan) + ".\n\n";
+  const std::string text = formatted(
+      "Node {} in {} has a log up to index {} of term {}. Entries are known to be committed up to "
+      "index {}{}",
+      plan.before.node.value, directory.in_words(), plan.last_index.value, plan.last_term.value,
+      plan.commit_index.value,
+      plan.must_rejoin ? ". The node may have lost later entries.\n" : ".\n");
+  return formatted("{}{}Other members: {}.\n\n", text, series_totals(plan), others(plan));
 }
 
 /// Makes the new cluster look for the clusters that this node has met. Returns a warning if they
@@ -125,30 +127,33 @@ std::string include_fence(replica::RecoveryPlan& plan, const std::string& path) 
   std::string text;
   for (const fence::OtherCluster& other : file->others) {
     if (other.stop() == fence::Stop::kNothing) continue;
-    text +=
-        "Warning: this node is fenced by the cluster at " + escaped(other.address) +
-        ".\nIf a majority of the nodes can run, use `ticketd keep` instead. Otherwise --forward "
-        "must\nskip that cluster's numbers too.\n\n";
+    text += formatted(
+        "Warning: this node is fenced by the cluster at {}.\n"
+        "If a majority of the nodes can run, use `ticketd keep` instead. Otherwise --forward must\n"
+        "skip that cluster's numbers too.\n\n",
+        escaped(other.address));
   }
   return text;
 }
 
 std::string recovered_sequences(const replica::RecoveryPlan& plan, const NewerData& newer) {
-  return forward_preview(plan, "Numbers will repeat if another member is further ahead.\n") +
-         newer.report(plan) +
-         "Other members may have issued numbers from named sequences that this node never saw.\n"
-         "To skip those numbers, all new named sequences will start at " +
-         std::to_string(plan.beginning()) +
-         ".\nThe node's whole log is treated as committed.\n"
-         "Every known sequence moves forward (" +
-         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
+  return formatted(
+      "{}{}Other members may have issued numbers from named sequences that this node never saw.\n"
+      "To skip those numbers, all new named sequences will start at {}.\n"
+      "The node's whole log is treated as committed.\n"
+      "Every known sequence moves forward ({} in total):\n"
+      "{}",
+      forward_preview(plan, "Numbers will repeat if another member is further ahead.\n"),
+      newer.report(plan), plan.beginning(), plan.sequences.size(), recovery_preview(plan));
 }
 
 std::string described(const replica::RecoveryPlan& plan, const NewerData& newer) {
-  return "recover makes this node the only member of a new cluster, without the others' data.\n"
-         "If several nodes have data, recover the node with the highest term and index.\n" +
-         (concerns_sequences(plan) ? recovered_sequences(plan, newer) : newer.report(plan)) +
-         services_preview(plan) + crossed_limits(plan);
+  return formatted(
+      "recover makes this node the only member of a new cluster, without the others' data.\n"
+      "If several nodes have data, recover the node with the highest term and index.\n"
+      "{}{}{}",
+      concerns_sequences(plan) ? recovered_sequences(plan, newer) : newer.report(plan),
+      services_preview(plan), crossed_limits(plan));
 }
 
 /// Call this before the directory is opened. That would stamp its files with the wrong time, and a
@@ -194,8 +199,8 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   const std::string& path = command.directory.path;
   if (Status access = store::check_access(path); !access) return fail(access.error());
   if (!store::holds_data(path)) {
-    return fail("No database available in " + command.directory.in_words() +
-                ": there is nothing to recover" + command.directory.commands.for_service());
+    return fail(formatted("No database available in {}: there is nothing to recover{}",
+                          command.directory.in_words(), command.directory.commands.for_service()));
   }
   // Read other files first, because the owner of the directory may not have access to them.
   const Result<Numbers> floors = read_floor_file(command.floor);
@@ -204,12 +209,13 @@ int recover(const RecoverCommand& command, const net::Security& security) {
   NewerData newer(identity.value_or(store::Identity{}).cluster_id, path, "");
   const store::AsOwner as_owner(path);
   auto lock = store::DirectoryLock::acquire(path, false, [&path] {
-    print_note("waiting for a command that is reading '" + path + "', such as `ticketd verify`");
+    print_note(
+        formatted("waiting for a command that is reading '{}', such as `ticketd verify`", path));
   });
   if (!lock) return fail(lock.error());
   if (!*lock) {
-    return fail("the node in '" + path +
-                "' is running: " + command.directory.commands.stop_first());
+    return fail(formatted("the node in '{}' is running: {}", path,
+                          command.directory.commands.stop_first()));
   }
   // The new cluster will have no other copy to repair this one from.
   const auto contents = store::verify_directory(path, replica::machines(), nullptr);
@@ -217,7 +223,8 @@ int recover(const RecoverCommand& command, const net::Security& security) {
     return fail(contents.error().message + ". " + server::advice_on_damage(path));
   }
   if (!contents) return fail(contents.error());
-  if (!identity) return fail("cannot read the identity of the node in '" + path + "': try again");
+  if (!identity)
+    return fail(formatted("cannot read the identity of the node in '{}': try again", path));
   const std::uint64_t last_write_s = store::last_write_s(path);
   if (Status clock = check_clock_against_files(command, last_write_s); !clock) {
     return fail_unchanged(clock.error());

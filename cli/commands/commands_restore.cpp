@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/commands.h"
@@ -30,10 +31,10 @@ Status check_directory(const Directory& directory) {
   if (Status access = store::check_access(path); !access) return access;
   const store::AsOwner as_owner(path);
   if (store::may_restore(path)) return {};
-  return Error{"the data directory " + directory.in_words() +
-               " contains a node: choose another --path or, if its data is no longer needed, "
-               "destroy it with `" +
-               directory.commands.with_options("ticketd drop") + "`"};
+  return Error{
+      formatted("the data directory {} contains a node: choose another --path or, if its data is "
+                "no longer needed, destroy it with `{}`",
+                directory.in_words(), directory.commands.with_options("ticketd drop"))};
 }
 
 /// Returns the error to report if something still accepts connections at an old member's address.
@@ -42,31 +43,31 @@ Error alive(const OldAddress& place, std::uint64_t old_cluster) {
   const Result<net::Reply>& reply = place.outcome.reply;
   const net::StatusReply* status = place.status();
   if (status == nullptr) {
-    return Error{"nothing was changed: something listens at " + at +
-                 ", an address of the old cluster. That process cannot be identified" +
-                 (reply ? "" : " (" + escaped(reply.error().message) + ")") + ". Stop it first"};
+    return Error{
+        formatted("nothing was changed: something listens at {}, an address of the old cluster. "
+                  "That process cannot be identified{}. Stop it first",
+                  at, reply ? "" : " (" + escaped(reply.error().message) + ")")};
   }
-  const std::string node = "nothing was changed: " + node_name(status->self.node) + " of ";
+  const std::string node = formatted("nothing was changed: {} of ", node_name(status->self.node));
   if (status->cluster_id != old_cluster) {
-    return Error{node + "cluster " + hex(status->cluster_id) + " answers at " + at +
-                 ", an address of the old cluster. If the running cluster has already replaced "
-                 "the old one (through `ticketd recover` or `ticketd restore`), keep using it. "
-                 "To replace it too, put a backup of it next to this backup, so that its numbers "
-                 "are not repeated. Then stop the node at that address"};
+    return Error{formatted(
+        "{}cluster {} answers at {}, an address of the old cluster. If the running cluster has "
+        "already replaced the old one (through `ticketd recover` or `ticketd restore`), keep using "
+        "it. To replace it too, put a backup of it next to this backup, so that its numbers are "
+        "not repeated. Then stop the node at that address",
+        node, hex(status->cluster_id), at)};
   }
   if (status->leader) {
-    return Error{
-        node + "the old cluster answers at " + at +
-        ". That cluster has a leader. No restore is needed. To replace a member that lost its "
-        "data, run `ticketd join " +
-        at + " --id ID --replace`"};
+    return Error{formatted(
+        "{}the old cluster answers at {}. That cluster has a leader. No restore is needed. To "
+        "replace a member that lost its data, run `ticketd join {} --id ID --replace`",
+        node, at, at)};
   }
   return Error{
-      node + "the old cluster answers at " + at +
-      ", without a leader. That node's data is newer than the backup. Instead of restoring, "
-      "start the other members. "
-      "If they are lost for good, stop that node and run `ticketd recover --forward clock` on its "
-      "data"};
+      formatted("{}the old cluster answers at {}, without a leader. That node's data is newer than "
+                "the backup. Instead of restoring, start the other members. If they are lost for "
+                "good, stop that node and run `ticketd recover --forward clock` on its data",
+                node, at)};
 }
 
 /// A member of the backup counts as gone only if it accepts no connection, or if a waiting node has
@@ -90,22 +91,27 @@ Status check_old_cluster_is_gone(const replica::RecoveryPlan& plan, NewerData& n
 }
 
 std::string sequences_preview(const replica::RecoveryPlan& plan, const NewerData& newer) {
-  return forward_preview(
-             plan,
-             "If a sequence has advanced further than that since the backup, it will repeat "
-             "numbers.\nTo prevent this, give the last numbers of such sequences with --floor "
-             "LIST.\n"
-             "Make a new backup right after the restore.\n") +
-         newer.report(plan) + "Named sequences that are not in the backup will start at " +
-         std::to_string(plan.beginning()) + ". The others move forward (" +
-         std::to_string(plan.sequences.size()) + " in total):\n" + recovery_preview(plan);
+  return formatted(
+      "{}{}Named sequences that are not in the backup will start at {}. The others move forward "
+      "({} in total):\n"
+      "{}",
+      forward_preview(
+          plan,
+          "If a sequence has advanced further than that since the backup, it will repeat "
+          "numbers.\nTo prevent this, give the last numbers of such sequences with --floor "
+          "LIST.\n"
+          "Make a new backup right after the restore.\n"),
+      newer.report(plan), plan.beginning(), plan.sequences.size(), recovery_preview(plan));
 }
 
 std::string described(const replica::RecoveryPlan& plan, const NewerData& newer,
                       const Directory& directory) {
-  return "restore creates a new one-node cluster from this backup, in " + directory.in_words() +
-         ".\n" + (concerns_sequences(plan) ? sequences_preview(plan, newer) : newer.report(plan)) +
-         services_preview(plan) + crossed_limits(plan);
+  return formatted(
+      "restore creates a new one-node cluster from this backup, in {}.\n"
+      "{}{}{}",
+      directory.in_words(),
+      concerns_sequences(plan) ? sequences_preview(plan, newer) : newer.report(plan),
+      services_preview(plan), crossed_limits(plan));
 }
 
 raft::Member self_of(const RestoreCommand& command) {
@@ -122,7 +128,7 @@ Status write_node(const RestoreCommand& command, const BackupReader& backup,
   const store::AsOwner as_owner(path);
   Result<std::optional<store::DirectoryLock>> lock = store::DirectoryLock::acquire(path, true);
   if (!lock) return lock.error();
-  if (!*lock) return Error{"'" + path + "' is in use by another process"};
+  if (!*lock) return Error{formatted("'{}' is in use by another process", path)};
   // Check again now that the directory is locked, because another process may have created a node
   // in it.
   if (Status empty = check_directory(command.directory); !empty) return empty;
@@ -141,8 +147,8 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   const std::string& path = command.node.path;
   if (Status empty = check_directory(command.directory); !empty) return fail(empty.error());
   if (store::DirectoryLock::holder(path)) {
-    return fail(Error{"the node in " + command.directory.in_words() +
-                      " is running: " + command.directory.commands.stop_first()});
+    return fail(Error{formatted("the node in {} is running: {}", command.directory.in_words(),
+                                command.directory.commands.stop_first())});
   }
   const auto backup = BackupReader::open(command.file);
   if (!backup) return fail(backup.error());
@@ -156,7 +162,8 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   const Result<Numbers> floors = read_floor_file(command.floor);
   if (!floors) return fail(floors.error());
   if (Status set = set_floors(plan, *floors); !set) return fail(set.error());
-  const std::string data = "The backup is from " + origin(preface) + ".\n" + series_totals(plan);
+  const std::string data =
+      formatted("The backup is from {}.\n{}", origin(preface), series_totals(plan));
   NewerData newer(plan.before.cluster_id, path, command.file);
   if (Status added = newer.add_to(plan); !added) return fail(added.error());
   if (Status gone = check_old_cluster_is_gone(plan, newer, security); !gone)
@@ -173,13 +180,15 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   const SuggestedCommands& commands = command.directory.commands;
   const std::string own = self_of(command).addresses.peer;
   if (server::is_wildcard(own)) {
-    print_note("Other nodes cannot reach " + own +
-               ", so this node needs --advertise HOST or a --cluster list.");
+    print_note(formatted(
+        "Other nodes cannot reach {}, so this node needs --advertise HOST or a --cluster list.",
+        own));
   }
   print_note(commands.new_cluster(address_to_join(own), ids_besides(plan.members, command.id)) +
              how_to_resume(plan, commands));
-  return print("restored: start the node with `" + commands.start() +
-               "`, then let the other nodes join this new cluster\n");
+  return print(formatted(
+      "restored: start the node with `{}`, then let the other nodes join this new cluster\n",
+      commands.start()));
 }
 
 }  // namespace ticketd::cli

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/foreign_data.h"
 #include "cli/console.h"
@@ -101,7 +102,8 @@ int run(const RunCommand& command, const ReadAgain& read_again) {
   std::error_code fault;
   std::filesystem::create_directories(path, fault);
   if (fault) {
-    return fail(Error{"cannot create the data directory '" + path + "': " + fault.message()});
+    return fail(
+        Error{formatted("cannot create the data directory '{}': {}", path, fault.message())});
   }
   // A restarted program could not tell its parent that it serves. So a child that finds damage
   // before that exits, and the parent starts a second one, which checks everything.

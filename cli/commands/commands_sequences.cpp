@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
@@ -80,8 +81,10 @@ int get(const GetCommand& command, RpcClient& rpc) {
                     : expect<net::QueryReply>(rpc.call_leader(*contacts, call));
   if (!reply) return fail(reply.error());
   if (reply->found.size() != 1) {
-    return fail(Error{"the member answered for " + std::to_string(reply->found.size()) +
-                      " sequences instead of one; check that all members run the same version"});
+    return fail(
+        Error{formatted("the member answered for {} sequences instead of one; check that all "
+                        "members run the same version",
+                        reply->found.size())});
   }
   const std::optional<std::uint64_t>& last = reply->found.front().last;
   const char* none = command.sequence.empty() ? "0" : "-1";

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text/format.h"
 #include "server/join/prober.h"
 #include "store/directory.h"
 #include "store/files/file.h"
@@ -42,10 +43,11 @@ bool may_found(const RunCommand& command, const std::string& database) {
 }
 
 Error foreign_data_error(const std::string& path, const std::string& author) {
-  return {path + " has the data of " + author +
-          "'s ticketd, which this server cannot read. A new cluster would begin again at 1, so "
-          "nothing was changed. Before you move or delete that data, carry the last ticket over "
-          "with `ticketd import`: see docs/ids/other-servers.md"};
+  return {formatted(
+      "{} has the data of {}'s ticketd, which this server cannot read. A new cluster would begin "
+      "again at 1, so nothing was changed. Before you move or delete that data, carry the last "
+      "ticket over with `ticketd import`: see docs/ids/other-servers.md",
+      path, author)};
 }
 
 }  // namespace

@@ -1,11 +1,10 @@
 #include "cli/commands/keep_preview.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <map>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/lists/lines/notes.h"
 #include "cli/rpc/membership.h"
@@ -21,7 +20,7 @@ using replica::KeepPlan;
 using replica::OtherSide;
 
 std::string activity_of(const OtherSide& other) {
-  if (!other.status) return "It does not answer: " + escaped(other.silence) + ".\n";
+  if (!other.status) return formatted("It does not answer: {}.\n", escaped(other.silence));
   switch (replica::own_fence(*other.status).stop()) {
     case Stop::kNothing:
       return "Warning: it is SERVING clients now, and keep will stop it.\n";
@@ -49,10 +48,10 @@ std::string different_series(const KeepPlan& plan, const replica::RecoveryPlan& 
   for (const auto& [name, there] : series_sizes(other)) {
     const char* const note = here.contains(name) ? "" : " (keep creates it here)";
     if (here[name] == there) continue;
-    lines.add(fmt::format("  {}  {} here, {} there{}", escaped(name), here[name], there, note));
+    lines.add(formatted("  {}  {} here, {} there{}", escaped(name), here[name], there, note));
   }
   if (lines.empty()) return "";
-  return "These series have different counts of numbers:\n  " + lines.text() + "\n";
+  return formatted("These series have different counts of numbers:\n  {}\n", lines.text());
 }
 
 /// Names the sequences that an explicit --forward leaves behind the other cluster.
@@ -66,12 +65,14 @@ std::string left_below(const KeepPlan& plan, const replica::RecoveryPlan& other)
   for (const auto& [name, there] : other.sequences) {
     const auto here = last.find(name);
     if (here != last.end() ? here->second >= there : plan.moves.beginning() > there) continue;
-    lines.add(fmt::format("  {}  {} there", name.empty() ? "(unnamed)" : escaped(name), *there));
+    lines.add(formatted("  {}  {} there", name.empty() ? "(unnamed)" : escaped(name), *there));
   }
   if (lines.empty()) return "";
-  return "Warning: these sequences stay below the other cluster's. If applications have used its\n"
-         "numbers, they will repeat:\n  " +
-         lines.text() + "\n";
+  return formatted(
+      "Warning: these sequences stay below the other cluster's. If applications have used its\n"
+      "numbers, they will repeat:\n"
+      "  {}\n",
+      lines.text());
 }
 
 std::string both_sides(const KeepPlan& plan) {
@@ -79,9 +80,10 @@ std::string both_sides(const KeepPlan& plan) {
                          ? "The series of this cluster are fenced. Its ids and locks go on.\n"
                          : "This cluster is fenced, and issues no numbers.\n";
   for (const OtherSide& other : plan.others) {
-    text += "It has met " + replica::describe_other(plan.status.cluster_id, other.known) + ".\n" +
-            replica::compare_changes(other.known, plan.report.mark.value_or(fence::Mark{})) + "\n" +
-            activity_of(other);
+    text += formatted(
+        "It has met {}.\n{}\n{}", replica::describe_other(plan.status.cluster_id, other.known),
+        replica::compare_changes(other.known, plan.report.mark.value_or(fence::Mark{})),
+        activity_of(other));
     text += other.numbers ? different_series(plan, *other.numbers)
                           : "Its series are unknown, so `resume` cannot notice if your lists lack "
                             "its documents.\n";
@@ -100,7 +102,7 @@ std::string sequence_moves(const KeepPlan& plan, const KeepCommand& command) {
                                : "Sequences move past the numbers of the other cluster:\n";
     text += recovery_preview(moves);
     if (moves_beginning) {
-      text += fmt::format("New named sequences will start at {}.\n", moves.beginning());
+      text += formatted("New named sequences will start at {}.\n", moves.beginning());
     }
     text += crossed_limits(moves);
     if (!command.has_forward) {
@@ -139,11 +141,11 @@ std::string other_holders(const KeepPlan& plan) {
 
 std::string format_note(const net::StatusReply& status) {
   if (status.log_format >= fence::kDecisionsSince) return "";
-  std::string text = fmt::format("Log format {} becomes active, which ticketd 1.3.0 cannot read.\n",
-                                 fence::kDecisionsSince);
+  std::string text = formatted("Log format {} becomes active, which ticketd 1.3.0 cannot read.\n",
+                               fence::kDecisionsSince);
   for (const net::MemberView& view : status.members) {
     if (!view.status || view.status->newest_format >= fence::kDecisionsSince) continue;
-    text += "Upgrade " + node_name(view.member.id.node) + " afterwards.\n";
+    text += formatted("Upgrade {} afterwards.\n", node_name(view.member.id.node));
   }
   return text;
 }
@@ -151,18 +153,18 @@ std::string format_note(const net::StatusReply& status) {
 }  // namespace
 
 std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
-  std::string text = both_sides(plan) +
-                     "\nkeep lets this cluster go on, and fences the other one.\n" +
-                     sequence_moves(plan, command);
+  std::string text = formatted("{}\nkeep lets this cluster go on, and fences the other one.\n{}",
+                               both_sides(plan), sequence_moves(plan, command));
   if (plan.report.stop() == Stop::kEverything) {
     if (plan.own.uses_locks) text += "Holders lose their locks. Fencing numbers move forward.\n";
     if (plan.own.uses_tree) text += "ZooKeeper sessions end.\n";
     text += other_holders(plan);
   }
-  return text +
-         "Series are paused until you resume them, with lists that include the other cluster's "
-         "documents.\n" +
-         format_note(plan.status);
+  return formatted(
+      "{}Series are paused until you resume them, with lists that include the other cluster's "
+      "documents.\n"
+      "{}",
+      text, format_note(plan.status));
 }
 
 }  // namespace ticketd::cli

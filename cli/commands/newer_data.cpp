@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/commands/backup_file.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/progress.h"
@@ -266,10 +267,10 @@ Status NewerData::add_to(replica::RecoveryPlan& plan) {
     if (!plan.include(numbers)) continue;
     ahead_ += "    " + source + "\n";
     if (plan.raises_to_clock() || plan.beginning() < replica::kLastNumber) continue;
-    return Error{"new named sequences already start at " + std::to_string(numbers.beginning()) +
-                 " in " + source +
-                 ", and --forward would leave them no numbers. Give a smaller --forward or, if "
-                 "that jump was a mistake, move that data elsewhere"};
+    return Error{formatted(
+        "new named sequences already start at {} in {}, and --forward would leave them no numbers. "
+        "Give a smaller --forward or, if that jump was a mistake, move that data elsewhere",
+        numbers.beginning(), source)};
   }
   return {};
 }
@@ -297,9 +298,11 @@ std::string NewerData::report(const replica::RecoveryPlan& plan) const {
     text += "This data is not used, because its cluster has another origin:\n";
   for (const auto& [cluster_id, source] : unrelated_) text += "    " + source + "\n";
   if (!adds_to_sequences) return text;
-  return "\n" + text +
-         "Warning: every earlier `recover` or `restore` has made the numbers jump. If this data\n"
-         "is older than such a jump, numbers will repeat. Then use --forward clock.\n\n";
+  return formatted(
+      "\n"
+      "{}Warning: every earlier `recover` or `restore` has made the numbers jump. If this data\n"
+      "is older than such a jump, numbers will repeat. Then use --forward clock.\n\n",
+      text);
 }
 
 const net::StatusReply* OldAddress::status() const {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/console.h"
 #include "server/join/advertised.h"
@@ -34,8 +35,7 @@ constexpr std::array<NarrowType, 3> kNarrowTypes{
     {{31, "a 32-bit INT"}, {53, "a JavaScript number"}, {63, "a signed 64-bit BIGINT"}}};
 
 std::string movement(const ticket::Found& found, std::uint64_t moved) {
-  return "  " + (found.last ? std::to_string(*found.last) : "(unknown)") + " -> " +
-         std::to_string(moved);
+  return formatted("  {} -> {}", found.last ? std::to_string(*found.last) : "(unknown)", moved);
 }
 
 std::string name_of(const std::string& sequence) {
@@ -54,7 +54,7 @@ class MovementList {
   std::string text() const {
     if (count_ == 0) return "";
     if (count_ <= kShown) return text_;
-    return text_ + "    ... and " + std::to_string(count_ - kShown) + " more\n";
+    return formatted("{}    ... and {} more\n", text_, count_ - kShown);
   }
 
  private:
@@ -69,8 +69,8 @@ std::string series_preview(const replica::RecoveryPlan& plan) {
 }
 
 std::string clock_behind(const replica::RecoveryPlan& plan) {
-  return "this machine's clock says " + utc(plan.clock_ms / 1'000) +
-         ", but this data or a copy of it was written at " + utc(plan.last_write_s);
+  return formatted("this machine's clock says {}, but this data or a copy of it was written at {}",
+                   utc(plan.clock_ms / 1'000), utc(plan.last_write_s));
 }
 
 Status check_clock(const replica::RecoveryPlan& plan) {
@@ -78,31 +78,33 @@ Status check_clock(const replica::RecoveryPlan& plan) {
     return Error{clock_behind(plan) +
                  ". Correct the clock. If it is right, give --forward N instead of clock"};
   }
-  const std::string clock = "the clock (" + std::to_string(plan.clock_us()) + ")";
+  const std::string clock = formatted("the clock ({})", plan.clock_us());
   if (plan.old_beginning > plan.clock_us()) {
-    return Error{"new named sequences already start at " + std::to_string(plan.old_beginning) +
-                 ", which is above " + clock + ". Give --forward N instead of clock"};
+    return Error{
+        formatted("new named sequences already start at {}, which is above {}. Give --forward N "
+                  "instead of clock",
+                  plan.old_beginning, clock)};
   }
-  MovementList above("these sequences are above " + clock +
-                     ", so it cannot skip their lost numbers:\n");
+  MovementList above(
+      formatted("these sequences are above {}, so it cannot skip their lost numbers:\n", clock));
   for (const ticket::Found& found : plan.sequences) {
     if (found.last <= plan.clock_us() || plan.floors.contains(found.sequence)) continue;
     above.add(found.sequence, "  " + std::to_string(*found.last));
   }
   if (above.text().empty()) return {};
-  return Error{above.text() + "Give each of them a floor: " + kFloorAdvice};
+  return Error{formatted("{}Give each of them a floor: {}", above.text(), kFloorAdvice)};
 }
 
 }  // namespace
 
 std::string forward_preview(const replica::RecoveryPlan& plan, const std::string& risk) {
   if (!plan.raises_to_clock()) {
-    return "Every sequence moves forward by " + std::to_string(*plan.forward) + ".\n" + risk;
+    return formatted("Every sequence moves forward by {}.\n{}", *plan.forward, risk);
   }
-  return "Every sequence moves forward to the clock: the microseconds since 1970 when you "
-         "confirm.\n"
-         "Ids then have 16 digits, and that cannot be undone. Check this machine's time: " +
-         utc(plan.clock_ms / 1'000) + ".\n";
+  return formatted(
+      "Every sequence moves forward to the clock: the microseconds since 1970 when you confirm.\n"
+      "Ids then have 16 digits, and that cannot be undone. Check this machine's time: {}.\n",
+      utc(plan.clock_ms / 1'000));
 }
 
 bool concerns_sequences(const replica::RecoveryPlan& plan) {
@@ -113,8 +115,10 @@ bool concerns_sequences(const replica::RecoveryPlan& plan) {
 std::string services_preview(const replica::RecoveryPlan& plan) {
   std::string text;
   if (plan.is_clock_behind()) {
-    text += "Warning: " + clock_behind(plan) +
-            ".\nCorrect the clock first, or the fencing numbers of locks may repeat.\n";
+    text += formatted(
+        "Warning: {}.\n"
+        "Correct the clock first, or the fencing numbers of locks may repeat.\n",
+        clock_behind(plan));
   }
   if (plan.members.log_format() < raft::kOldestWrittenLogFormat) {
     text += "Nodes of ticketd 1.2.0 or earlier cannot notice the new cluster. Keep them stopped.\n";
@@ -130,10 +134,11 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
   }
   if (plan.uses_locks || plan.uses_tree) text += kOldHoldersAdvice;
   if (!concerns_sequences(plan)) {
-    text += "Series skip no numbers. Plain sequences, of which this data has none, will start at " +
-            std::to_string(plan.beginning()) +
-            ".\nIf you have used sequences or locks since, first read "
-            "docs/operating/backups.md#restore-a-backup.\n";
+    text += formatted(
+        "Series skip no numbers. Plain sequences, of which this data has none, will start at {}.\n"
+        "If you have used sequences or locks since, first read "
+        "docs/operating/backups.md#restore-a-backup.\n",
+        plan.beginning());
   } else if (!plan.uses_locks) {
     text += "Any lock first used after this data continues with higher fencing numbers.\n";
   }
@@ -171,9 +176,10 @@ std::string crossed_limits(const replica::RecoveryPlan& plan) {
   std::string future;
   for (const NarrowType& type : kNarrowTypes) {
     const std::uint64_t largest = (std::uint64_t{1} << type.bits) - 1;
-    const std::string limit = "2^" + std::to_string(type.bits);
-    MovementList crossing("Warning: these sequences cross " + limit +
-                          ", so their next numbers do not fit " + type.name + ":\n");
+    const std::string limit = formatted("2^{}", type.bits);
+    MovementList crossing(
+        formatted("Warning: these sequences cross {}, so their next numbers do not fit {}:\n",
+                  limit, type.name));
     for (const ticket::Found& found : plan.sequences) {
       const std::uint64_t moved = plan.moved(found);
       if (found.last.value_or(moved) < largest && moved >= largest) {
@@ -183,10 +189,12 @@ std::string crossed_limits(const replica::RecoveryPlan& plan) {
     if (concerns_sequences(plan)) known += crossing.text();
     if (plan.old_beginning <= largest && plan.beginning() > largest) future = limit;
   }
-  if (!known.empty()) known += std::string("To keep a sequence lower, ") + kFloorAdvice + "\n";
+  if (!known.empty()) known += formatted("To keep a sequence lower, {}\n", kFloorAdvice);
   if (future.empty()) return known;
-  return known + "New sequences will be past " + future +
-         ". To start one lower, first run `ticketd import --never-used FILE`.\n";
+  return formatted(
+      "{}New sequences will be past {}. To start one lower, first run `ticketd import --never-used "
+      "FILE`.\n",
+      known, future);
 }
 
 Result<Numbers> read_floor_file(const FloorFile& file) {
@@ -199,10 +207,10 @@ Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors) {
   for (const ticket::Found& found : plan.sequences) {
     const auto floor = floors.find(found.sequence);
     if (floor == floors.end() || floor->second >= found.last) continue;
-    return Error{"--floor has " + std::to_string(floor->second) + " for " +
-                 name_of(found.sequence) + ", but that sequence is already at " +
-                 std::to_string(*found.last) +
-                 ". Correct the number in the list, or delete that line to use --forward instead"};
+    return Error{
+        formatted("--floor has {} for {}, but that sequence is already at {}. Correct the number "
+                  "in the list, or delete that line to use --forward instead",
+                  floor->second, name_of(found.sequence), *found.last)};
   }
   plan.set_floors(floors);
   return {};
@@ -211,9 +219,10 @@ Status set_floors(replica::RecoveryPlan& plan, const Numbers& floors) {
 Status check_forward(const replica::RecoveryPlan& plan) {
   if (plan.raises_to_clock()) return check_clock(plan);
   if (plan.old_beginning <= replica::kLastNumber - *plan.forward) return {};
-  return Error{"--forward is too large. New named sequences already start at " +
-               std::to_string(plan.old_beginning) +
-               ", and adding --forward to that number would exceed the maximum of 2^64 - 1"};
+  return Error{
+      formatted("--forward is too large. New named sequences already start at {}, and adding "
+                "--forward to that number would exceed the maximum of 2^64 - 1",
+                plan.old_beginning)};
 }
 
 Status confirm(replica::RecoveryPlan& plan, const std::function<std::string()>& describe, bool yes,

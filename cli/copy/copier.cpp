@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::copy {
 
 namespace {
@@ -25,10 +27,12 @@ bool is_masked(const Acl& acl) {
 }
 
 std::string at_source(std::int32_t code) {
-  return "the source returned " + describe_code(code) + (code == kNoAuth ? " (--from-auth)" : "");
+  return formatted("the source returned {}{}", describe_code(code),
+                   code == kNoAuth ? " (--from-auth)" : "");
 }
 std::string at_target(std::int32_t code) {
-  return "the target returned " + describe_code(code) + (code == kNoAuth ? " (--to-auth)" : "");
+  return formatted("the target returned {}{}", describe_code(code),
+                   code == kNoAuth ? " (--to-auth)" : "");
 }
 
 }  // namespace
@@ -126,8 +130,8 @@ Result<std::string> Copier::refusal_reason(const Node& node) {
                                      static_cast<std::size_t>(stat.data_bytes));
     if (!taken) return taken.error();
     if (!*taken) {
-      return "the node has " + std::to_string(stat.data_bytes) +
-             " bytes of data, more than the target accepts in a request";
+      return formatted("the node has {} bytes of data, more than the target accepts in a request",
+                       stat.data_bytes);
     }
   }
   // Only a dry run has to test the ACL. In a real run, the write itself reports a refused ACL.

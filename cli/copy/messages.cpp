@@ -5,6 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::copy {
 
 namespace {
@@ -50,7 +52,7 @@ std::string describe_code(std::int32_t code) {
       {kInvalidAcl, "InvalidACL: it does not allow this ACL"},
       {-125, "QuotaExceeded"}};
   const auto found = kWords.find(code);
-  return found == kWords.end() ? "error " + std::to_string(code) : found->second;
+  return found == kWords.end() ? formatted("error {}", code) : found->second;
 }
 
 Kind kind_of(const std::string& path, const std::vector<KindRule>& rules) {

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/copy/copier.h"
 
 namespace ticketd::copy {
@@ -94,9 +95,10 @@ Status Copier::copy_queued(Reach reach) {
   }
   if (reach == Reach::kAll && found_ == 0 && !extras_.empty() &&
       options_.removal != Removal::kNothing) {
-    return Error{"the source has no node below " + options_.top +
-                 ", so nothing was deleted at the target, as a precaution. Check that the source "
-                 "is correct"};
+    return Error{
+        formatted("the source has no node below {}, so nothing was deleted at the target, as a "
+                  "precaution. Check that the source is correct",
+                  options_.top)};
   }
   if (Status advanced = advance_counters(); !advanced) return advanced;
   return remove_extras();

@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/text/format.h"
 #include "store/files/file.h"
 
 namespace ticketd::copy {
@@ -73,7 +74,7 @@ Result<Record> Record::open(std::string file) {
   std::ifstream in(record.file_);
   if (!in) {
     if (errno == ENOENT) return record;
-    return Error{"cannot read " + record.file_ + ": " + std::strerror(errno)};
+    return Error{formatted("cannot read {}: {}", record.file_, std::strerror(errno))};
   }
   std::string line;
   if (!std::getline(in, line) || line != kFirstLine) {

@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::copy {
 
 namespace {
@@ -85,7 +87,7 @@ Status Session::open(const std::string& server, Clock::time_point until) {
                     : Error{std::strerror(ETIMEDOUT)};
     if (connected) return {};
   }
-  return Error{"cannot connect to " + server + ": " + connected.error().message};
+  return Error{formatted("cannot connect to {}: {}", server, connected.error().message)};
 }
 
 Status Session::enter(const std::string& server) {
@@ -103,7 +105,7 @@ Status Session::enter(const std::string& server) {
         connection_.is_tls_fault()
             ? ""
             : ". If the server requires a client certificate, add --from-tls-cert or --to-tls-cert";
-    return Error{"no TLS: " + why + advice};
+    return Error{formatted("no TLS: {}{}", why, advice)};
   }
   const std::optional<client::ConnectResponse> response = client::read_connect_response(*answer);
   if (!response) return Error{"it does not speak ZooKeeper's protocol"};

@@ -14,6 +14,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "store/files/descriptor.h"
 
@@ -60,7 +61,7 @@ void pass_ending_signals_on() {
 }
 
 Error system_error(const std::string& what, int code) {
-  return Error{"cannot " + what + ": " + std::strerror(code)};
+  return Error{formatted("cannot {}: {}", what, std::strerror(code))};
 }
 
 Status detach(int log) {
@@ -122,8 +123,8 @@ int be_parent(pid_t child, int pipe, int log, off_t log_from) {
   }
   repeat_log(log, log_from);
   if (WIFSIGNALED(status)) {
-    print_error("the background process was killed by signal " + std::to_string(WTERMSIG(status)) +
-                " (" + ::strsignal(WTERMSIG(status)) + ")");
+    print_error(formatted("the background process was killed by signal {} ({})", WTERMSIG(status),
+                          ::strsignal(WTERMSIG(status))));
     return 1;
   }
   if (WEXITSTATUS(status) == 0) {
@@ -143,7 +144,7 @@ Result<int> run_in_background(const std::string& log_path, const DaemonBody& bod
   const Descriptor log(open_log(log_path));
   struct stat before {};
   if (log.number() < 0 || ::fstat(log.number(), &before) != 0) {
-    return system_error("open the log '" + log_path + "'", errno);
+    return system_error(formatted("open the log '{}'", log_path), errno);
   }
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_error("make a pipe", errno);

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"
 #include "cli/log_format.h"
@@ -39,8 +40,8 @@ std::FILE* stream_to(LogWriter& writer) {
 }
 
 std::string lost_note(spdlog::formatter& formatter, std::uint64_t lines) {
-  const std::string text = std::to_string(lines) +
-                           " log lines are missing here, because they could not be written in time";
+  const std::string text =
+      formatted("{} log lines are missing here, because they could not be written in time", lines);
   spdlog::memory_buf_t line;
   formatter.format(spdlog::details::log_msg("", spdlog::level::warn, text), line);
   return {line.data(), line.size()};

@@ -11,13 +11,14 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/format.h"
 #include "store/directory.h"
 
 namespace ticketd::cli {
 namespace {
 
 Error failed(const std::string& path, const std::string& what, int code) {
-  return Error{"pid file '" + path + "': cannot " + what + ": " + std::strerror(code)};
+  return Error{formatted("pid file '{}': cannot {}: {}", path, what, std::strerror(code))};
 }
 
 /// Succeeds if the pid file does not exist, or was left behind by a process that has ended.
@@ -33,13 +34,15 @@ Status check_existing(const std::string& path) {
     text.remove_suffix(1);
   }
   if (count < 0 || text.size() > 10 || text.find_first_not_of("0123456789") != text.npos) {
-    return Error{"pid file '" + path +
-                 "' exists, but does not contain a process id, so it is left unchanged: choose "
-                 "another file"};
+    return Error{
+        formatted("pid file '{}' exists, but does not contain a process id, so it is left "
+                  "unchanged: choose another file",
+                  path)};
   }
   if (!free) {
-    return Error{"pid file '" + path + "' belongs to the running process " + std::string(text) +
-                 "; stop it first, or choose another file"};
+    return Error{formatted(
+        "pid file '{}' belongs to the running process {}; stop it first, or choose another file",
+        path, text)};
   }
   return {};
 }
@@ -49,13 +52,13 @@ Result<int> lock_unpublished(const std::string& path, const std::string& unpubli
   while (true) {
     const int descriptor =
         ::open(unpublished.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
-    if (descriptor < 0) return failed(path, "create '" + unpublished + "'", errno);
+    if (descriptor < 0) return failed(path, formatted("create '{}'", unpublished), errno);
     if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
       const int code = errno;
       ::close(descriptor);
-      if (code != EWOULDBLOCK) return failed(path, "lock '" + unpublished + "'", code);
-      return Error{"pid file '" + path +
-                   "' belongs to another node that is starting; choose another file"};
+      if (code != EWOULDBLOCK) return failed(path, formatted("lock '{}'", unpublished), code);
+      return Error{formatted(
+          "pid file '{}' belongs to another node that is starting; choose another file", path)};
     }
     if (store::still_named(descriptor, unpublished)) return descriptor;
     ::close(descriptor);  // the file was renamed or removed before we locked it

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
 #include "cli/lists/documents/document_reader.h"
@@ -14,10 +15,10 @@ namespace {
 
 Status check_series_exist(const DocumentList& list, const ListRules& rules) {
   if (rules.is_for_all && !list.other_series.empty()) {
-    return Error{
-        "the list has series that were not created: " + series::some_names(list.other_series) +
-        ". Correct the names, or create each with " +
-        series::command_for("create", "NAME", "", " --format FORMAT")};
+    return Error{formatted(
+        "the list has series that were not created: {}. Correct the names, or create each with {}",
+        series::some_names(list.other_series),
+        series::command_for("create", "NAME", "", " --format FORMAT"))};
   }
   return {};
 }

@@ -7,6 +7,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
 #include "cli/lists/guesses/titles.h"
@@ -52,9 +53,9 @@ Result<std::uint64_t> parse_last(std::string_view cell) {
   auto last = parse_number(without_zero_places(cell), 0, std::numeric_limits<std::uint64_t>::max());
   if (last) return last;
   const bool is_formatted = is_digits(cell.substr(0, 1)) && !is_digits(cell);
-  return Error{
-      "the number must be a whole number from 0 to 18446744073709551615, not " + in_quotes(cell) +
-      (is_formatted ? ": write only digits, without separators, decimals or an exponent" : "")};
+  return Error{formatted(
+      "the number must be a whole number from 0 to 18446744073709551615, not {}{}", in_quotes(cell),
+      is_formatted ? ": write only digits, without separators, decimals or an exponent" : "")};
 }
 
 /// Decodes a key in the notation of number_line().
@@ -67,7 +68,7 @@ Result<std::string> parse_key(std::string_view written) {
                  "each of their bytes as \\xHH"};
   }
   if (key->size() > ticket::kMaxNameBytes) {
-    return Error{"the key is longer than " + std::to_string(ticket::kMaxNameBytes) + " bytes"};
+    return Error{formatted("the key is longer than {} bytes", ticket::kMaxNameBytes)};
   }
   return key;
 }
@@ -157,7 +158,7 @@ class ListReader {
 
  private:
   std::string at_line(const std::string& text) const {
-    return "line " + std::to_string(line_number_) + ": " + text;
+    return formatted("line {}: {}", line_number_, text);
   }
   void warn(const std::string& text) { list_.warnings.push_back(at_line(text)); }
   void warn_once(const std::string& text) {
@@ -193,8 +194,10 @@ class ListReader {
     if (used.size() == 1) return read_text(content_of(cells[used.front()]));
     // Spaces also separate the words of a title.
     if (separator_ == " " && !has_digit(line_)) return read_text(without_padding(line_));
-    return Error{"found " + std::to_string(used.size()) + " columns in " + in_quotes(line_) +
-                 ": keep only the key and its last number, without thousands separators"};
+    return Error{
+        formatted("found {} columns in {}: keep only the key and its last number, without "
+                  "thousands separators",
+                  used.size(), in_quotes(line_))};
   }
 
   bool may_be_header() const { return list_.numbers.empty() && header_.empty(); }
@@ -216,13 +219,15 @@ class ListReader {
   }
 
   Status skip_comment() {
-    if (has_digit(line_)) warn("skipped the comment " + in_quotes(line_) + ", which has a number");
+    if (has_digit(line_))
+      warn(formatted("skipped the comment {}, which has a number", in_quotes(line_)));
     return {};
   }
 
   static Error without_number(std::string_view key) {
-    return Error{"the key " + in_quotes(key) +
-                 " has no number. If the sequence was never used, delete the line"};
+    return Error{
+        formatted("the key {} has no number. If the sequence was never used, delete the line",
+                  in_quotes(key))};
   }
 
   /// Reads a line with only one column: a comment, a title or a mistake.
@@ -238,9 +243,9 @@ class ListReader {
     const std::string name = separator_ == "\t"  ? "tab"
                              : separator_ == " " ? "space"
                                                  : in_quotes(separator_);
-    const Error fault =
-        is_split ? without_number(text)
-                 : Error{"there is no " + name + " between key and number in " + in_quotes(line_)};
+    const Error fault = is_split ? without_number(text)
+                                 : Error{formatted("there is no {} between key and number in {}",
+                                                   name, in_quotes(line_))};
     if (!may_be_header() || ++titles_ > kTitlesMax) return fault;
     // "Orders 2026" may be a title, but also a sequence with the wrong separator.
     if (has_digit(text)) return wrong_number(fault);
@@ -257,7 +262,7 @@ class ListReader {
     const bool has_swapped_titles = has_stem(in_lower_case(key), "last|max|value|auto_increment") &&
                                     has_stem(in_lower_case(value), "name|key|_id");
     if (is_digits(key) || has_swapped_titles) {
-      return Error{"the number comes first in " + in_quotes(line_) + ": swap the columns"};
+      return Error{formatted("the number comes first in {}: swap the columns", in_quotes(line_))};
     }
     std::string_view below = rest_;
     if (!may_be_header() || !(is_header(key, value) || is_decoration(take_line(below)))) {
@@ -265,9 +270,9 @@ class ListReader {
     }
     header_ = line_;
     doubtful_title_.clear();
-    warn("skipped the header " + in_quotes(key) + ", " + in_quotes(value));
+    warn(formatted("skipped the header {}, {}", in_quotes(key), in_quotes(value)));
     if (has_stem(in_lower_case(value), "next|auto_increment")) {
-      warn("if " + in_quotes(value) + " is the next number, subtract 1 to avoid a gap");
+      warn(formatted("if {} is the next number, subtract 1 to avoid a gap", in_quotes(value)));
     }
     return {};
   }
@@ -322,9 +327,10 @@ class ListReader {
     if (separator_ != "," || !header_.empty() || !has_comma_in_number(line_)) {
       has_plain_row_ = true;
     } else if (comma_in_number_.empty()) {
-      comma_in_number_ = at_line("the comma in " + in_quotes(line_) +
-                                 " may be a thousands separator or a decimal comma: write only "
-                                 "digits, or quote the key");
+      comma_in_number_ =
+          at_line(formatted("the comma in {} may be a thousands separator or a decimal comma: "
+                            "write only digits, or quote the key",
+                            in_quotes(line_)));
     }
     return {};
   }
@@ -377,7 +383,7 @@ Result<Numbers> read_file(const std::string& path, const std::string& encoding,
 }  // namespace
 
 std::string number_line(std::string_view key, std::uint64_t last) {
-  return escaped(key) + "\t" + std::to_string(last) + "\n";
+  return formatted("{}\t{}\n", escaped(key), last);
 }
 
 std::string shown_key(std::string_view key) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <unordered_set>
 
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/lists/table/cells.h"
 #include "cli/lists/table/table_line.h"
@@ -85,9 +86,9 @@ Result<std::vector<series::Document>> parse_register(std::string_view file) {
   for (std::size_t line = 0; line <= documents.size(); ++line) {
     const std::string written = line == 0 ? csv.header() : csv.row(documents[line - 1]);
     if (!file.starts_with(written) || (line > 0 && !is_possible(line - 1))) {
-      return Error{
-          "line " + std::to_string(line + 1) +
-          " is not as ticketd wrote it: give the unchanged CSV of one period, with commas"};
+      return Error{formatted(
+          "line {} is not as ticketd wrote it: give the unchanged CSV of one period, with commas",
+          line + 1)};
     }
     file.remove_prefix(written.size());
   }

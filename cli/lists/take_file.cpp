@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/lists/lines/treatment.h"
 #include "cli/lists/table/cells.h"
 #include "cli/lists/table/layout.h"
@@ -103,14 +104,15 @@ class TakeReader {
       file_.notes = columns_.description();
       if (!options_.titles.empty()) return {};
       // Such a column may have the dates, or say that a document must not get a number.
-      return Error{"the header has titles other than reference, date, fingerprint and period (" +
-                   file_.notes.back() +
-                   "). Name them with --column ROLE=TITLE, or ignore them with --column "
-                   "reference=reference"};
+      return Error{formatted(
+          "the header has titles other than reference, date, fingerprint and period ({}). Name "
+          "them with --column ROLE=TITLE, or ignore them with --column reference=reference",
+          file_.notes.back())};
     }
     if (options_.titles.empty()) return {};
-    return Error{"no line has the title " + in_quotes(reference_title()) +
-                 " and all other titles that --column names, each once"};
+    return Error{
+        formatted("no line has the title {} and all other titles that --column names, each once",
+                  in_quotes(reference_title()))};
   }
 
   Status read_line(const ListLine& line) {
@@ -164,9 +166,10 @@ class TakeReader {
                    " may have several columns: a table needs the title reference, or --column "
                    "reference=TITLE. If this is one reference, put it in double quotes"};
     }
-    return Error{in_quotes(record) + " does not have the header's " +
-                 std::to_string(columns_.size()) +
-                 " columns: write even empty cells, and quote cells that contain the separator"};
+    return Error{
+        formatted("{} does not have the header's {} columns: write even empty cells, and quote "
+                  "cells that contain the separator",
+                  in_quotes(record), columns_.size())};
   }
 
   void use(const Cell& cell) { decoder_.use(cell.text, notes_.line_number); }
@@ -196,9 +199,10 @@ class TakeReader {
     if (columns_.has(ColumnRole::kPeriod) && period.empty())
       return Error{"the period is missing: fill it in, or add --period"};
     if (without_zero_places(period) != period && period != defaults_.period) {
-      return Error{"the period " + in_quotes(period) +
-                   " looks like a number that a spreadsheet has changed. If it is right, give it "
-                   "with --period too"};
+      return Error{
+          formatted("the period {} looks like a number that a spreadsheet has changed. If it is "
+                    "right, give it with --period too",
+                    in_quotes(period))};
     }
     return add(*reference, date, details.fingerprint.value_or(""), period);
   }
@@ -240,14 +244,13 @@ class TakeReader {
     if (file_.lines.empty() && header_line_ == 0)
       return Error{"the file has no reference: check the command that wrote it"};
     if (!unlike_.empty()) {
-      return Error{unlike_ + " and " + in_quotes(first_) +
-                   " at the top may not both be references. " + kSayIfHeader};
+      return Error{formatted("{} and {} at the top may not both be references. {}", unlike_,
+                             in_quotes(first_), kSayIfHeader)};
     }
     if (may_have_unknown_header() && file_.lines.size() == 1 && !looks_like_uuid(first_))
-      return Error{in_quotes(first_) + " may be a header. " + kSayIfHeader};
+      return Error{formatted("{} may be a header. {}", in_quotes(first_), kSayIfHeader)};
     if (Status clear = dates_.check_order(); !clear) return clear;
-    if (notes_.empty > 0)
-      file_.notes.push_back("skipped empty lines: " + std::to_string(notes_.empty));
+    if (notes_.empty > 0) file_.notes.push_back(formatted("skipped empty lines: {}", notes_.empty));
     if (order_ && has_open_dates_ && dates_.needs_example(*order_))
       file_.notes.push_back("the date " + dates_.example(*order_));
     return {};
@@ -297,13 +300,13 @@ Status check_repetitions(TakeFile& file) {
     ++notes.repeated;
     if (takes[earlier] == takes[later]) continue;
     notes.line_number = file.lines[later];
-    notes.errors.add(
-        notes.at_line("line " + std::to_string(file.lines[earlier]) +
-                      " has the same reference, but another date, fingerprint or period"));
+    notes.errors.add(notes.at_line(
+        formatted("line {} has the same reference, but another date, fingerprint or period",
+                  file.lines[earlier])));
   }
   if (notes.repeated > 0) {
-    file.notes.push_back("lines that repeat a reference, and share its number: " +
-                         std::to_string(notes.repeated));
+    file.notes.push_back(
+        formatted("lines that repeat a reference, and share its number: {}", notes.repeated));
   }
   return notes.errors.empty() ? Status() : Error{notes.errors.text()};
 }

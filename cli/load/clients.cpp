@@ -2,6 +2,7 @@
 #include <sys/epoll.h>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "cli/load/generator.h"
 
 namespace ticketd::load {
@@ -84,14 +85,15 @@ void Generator::continue_opening(Client& client, Nanos at) {
 }
 
 void Generator::note_no_connection(const Client& client, const Error& why) {
-  tally_.note_failure("cannot connect to " + nodes_.at(client.node).name + ": " + why.message);
+  tally_.note_failure(
+      formatted("cannot connect to {}: {}", nodes_.at(client.node).name, why.message));
 }
 
 void Generator::lose_broken(Client& client, const Error& why, Nanos at) {
   const std::string& name = nodes_.at(client.node).name;
   tally_.note_failure(client.connection.is_tls_fault()
-                          ? "the TLS connection to " + name + " failed: " + why.message
-                          : "the connection to " + name + " broke");
+                          ? formatted("the TLS connection to {} failed: {}", name, why.message)
+                          : formatted("the connection to {} broke", name));
   lose(client, Outcome::kBroken, at);
 }
 
@@ -339,8 +341,8 @@ void Generator::check_increasing(Client& client, const Reply& reply) {
     return;
   }
   if (client.ticket && reply.first <= *client.ticket) {
-    fault_ = Error{"tickets do not increase: on one connection " + std::to_string(reply.first) +
-                   " came after " + std::to_string(*client.ticket)};
+    fault_ = Error{formatted("tickets do not increase: on one connection {} came after {}",
+                             reply.first, *client.ticket)};
   }
   client.ticket = reply.last;
 }

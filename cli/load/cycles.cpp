@@ -3,6 +3,7 @@
 #include <random>
 
 #include "base/digest.h"
+#include "base/text/format.h"
 #include "cli/load/generator.h"
 
 namespace ticketd::load {
@@ -57,10 +58,10 @@ void Generator::hold(Client& client) {
   Lock& lock = *client.lock;
   const std::uint64_t number = client.locker->number();
   if (lock.is_held) {
-    fault_ = Error{"two clients held the lock " + lock.name + " at the same time"};
+    fault_ = Error{formatted("two clients held the lock {} at the same time", lock.name)};
   } else if (number < lock.number) {
-    fault_ = Error{"the numbers of the lock " + lock.name + " do not increase: " +
-                   std::to_string(number) + " came after " + std::to_string(lock.number)};
+    fault_ = Error{formatted("the numbers of the lock {} do not increase: {} came after {}",
+                             lock.name, number, lock.number)};
   }
   lock.is_held = true;
   lock.number = number;

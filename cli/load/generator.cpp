@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "base/wait_for_events.h"
 
 namespace ticketd::load {
@@ -34,8 +35,9 @@ Status make_room_for_descriptors(std::uint64_t clients) {
   }
   limit.rlim_cur = std::min(limit.rlim_max, wanted);
   if (limit.rlim_cur < wanted || ::setrlimit(RLIMIT_NOFILE, &limit) != 0) {
-    return Error{std::to_string(clients) + " clients need more open files than the limit of " +
-                 std::to_string(limit.rlim_max) + " allows: raise it with `ulimit -n`"};
+    return Error{formatted(
+        "{} clients need more open files than the limit of {} allows: raise it with `ulimit -n`",
+        clients, limit.rlim_max)};
   }
   return {};
 }
@@ -124,8 +126,9 @@ void Generator::advance(Nanos at) {
       if (found_ && never_open_ == 0) {
         begin_warm_up(at);
       } else if (stopped || at >= begun_at_ + 2 * options_.timeout) {
-        fault_ = Error{"no answer from " + nodes_.at(nodes_.current()).name +
-                       (tally_.first_failure().empty() ? "" : ": " + tally_.first_failure())};
+        fault_ =
+            Error{formatted("no answer from {}{}", nodes_.at(nodes_.current()).name,
+                            tally_.first_failure().empty() ? "" : ": " + tally_.first_failure())};
       }
       break;
     case Phase::kWarmingUp:
@@ -204,7 +207,7 @@ void Generator::tick(Nanos at) {
     const Nanos timeout = searches ? std::min(options_.timeout, kSearchTimeout) : options_.timeout;
     const bool waits = client.state == ClientState::kConnecting || !client.waiting.empty();
     if (waits && at > client.heard_at + timeout) {
-      tally_.note_failure("no answer from " + nodes_.at(client.node).name + " in time");
+      tally_.note_failure(formatted("no answer from {} in time", nodes_.at(client.node).name));
       lose(client, Outcome::kTimedOut, at);
     } else if (client.is_paused) {
       resume(client, at);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/text/format.h"
 #include "cli/load/request.h"
 #include "cli/protocol_clients/http.h"
 #include "cli/protocol_clients/redis.h"
@@ -46,7 +47,7 @@ class TicketdLocker final : public HttpLocker {
   }
   void release(std::string& out) override {
     is_releasing_ = true;
-    out += request("DELETE", target_ + "&number=" + std::to_string(number()));
+    out += request("DELETE", formatted("{}&number={}", target_, number()));
   }
   Step on_reply(const Reply& reply, std::string& /*out*/) override {
     if (reply.outcome != Outcome::kDone) return Step::kFailed;

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/random_id.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "cli/protocol_clients/http.h"
 #include "cli/protocol_clients/redis.h"
@@ -61,7 +62,7 @@ std::string http_request(const Work& work, std::string_view host, const Placehol
   if (!work.sequence.empty()) {
     target += "seq/" + component_encoded(name_with(work, with.digit));
   }
-  if (work.count != 0) target += "?count=" + std::to_string(work.count);
+  if (work.count != 0) target += formatted("?count={}", work.count);
   const std::string headers = work.idempotent ? "Idempotency-Key: " + with.uuid + "\r\n" : "";
   request.method = "POST";
   request.target = target;

@@ -16,6 +16,7 @@
 
 #include "base/random_id.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
@@ -82,7 +83,7 @@ std::string owner_suffix() {
 /// Returns a unique owner id, HOST:PID:RANDOM. The random part is needed because processes in
 /// different containers may have the same host name and process id.
 std::string new_owner() {
-  return owner_prefix() + std::to_string(::getpid()) + ":" + hex(random_id()) + owner_suffix();
+  return formatted("{}{}:{}{}", owner_prefix(), ::getpid(), hex(random_id()), owner_suffix());
 }
 
 /// Returns true if `owner` is a `ticketd lock` that waits for this process. Only the environment
@@ -102,8 +103,9 @@ Status check_threads() {
     std::thread([] {}).join();
     return {};
   } catch (const std::system_error& error) {
-    return Error{std::string("cannot start a thread to renew the lock: ") + error.what() +
-                 (error.code().value() == EINVAL ? "; add --fork to `unshare --pid`" : "")};
+    return Error{
+        formatted("cannot start a thread to renew the lock: {}{}", error.what(),
+                  error.code().value() == EINVAL ? "; add --fork to `unshare --pid`" : "")};
   }
 }
 
@@ -191,16 +193,18 @@ class LockedRun {
     withdraw();
     if (signal != 0) Interrupts::die_of(signal);
     if (!answer) {
-      print_error("cannot take the lock " + escaped(command_.name) + ": " + answer.error().message);
+      print_error(
+          formatted("cannot take the lock {}: {}", escaped(command_.name), answer.error().message));
       return kExitLockError;
     }
     if (answer->verdict == Verdict::kQueueFull) {
-      print_error("lock not taken: the wait queue for " + escaped(command_.name) +
-                  " is full (limit: " + std::to_string(lock::kQueueMax) + ")");
+      print_error(formatted("lock not taken: the wait queue for {} is full (limit: {})",
+                            escaped(command_.name), lock::kQueueMax));
     } else if (answer->verdict == Verdict::kQueued && runs_under(answer->view.owner)) {
-      print_error("lock not taken: this command already runs under the lock " +
-                  escaped(command_.name) + ", and would wait for itself. Remove the inner " +
-                  "`ticketd lock`, or give it another name");
+      print_error(
+          formatted("lock not taken: this command already runs under the lock {}, and would wait "
+                    "for itself. Remove the inner `ticketd lock`, or give it another name",
+                    escaped(command_.name)));
     } else if (!command_.quiet) {
       print_error("lock not taken: " + holder_text(answer->view));
     }
@@ -287,8 +291,8 @@ class LockedRun {
   void release(std::uint64_t number) {
     const Result<LockClient::Answer> released = ask(lock::Release{command_.name, owner_, number});
     if (released) return;
-    print_error("the lock " + escaped(command_.name) +
-                " was not released, and will expire: " + released.error().message);
+    print_error(formatted("the lock {} was not released, and will expire: {}",
+                          escaped(command_.name), released.error().message));
   }
 
   /// Makes the lock expire at `end`. A Renew cannot do that, because it never shortens a lock.
@@ -305,8 +309,8 @@ class LockedRun {
       if (answer && answer->verdict == Verdict::kDone) return;
     }
     if (answer) return;
-    print_error("the lock " + escaped(command_.name) +
-                " may outlast --hold: " + answer.error().message);
+    print_error(formatted("the lock {} may outlast --hold: {}", escaped(command_.name),
+                          answer.error().message));
   }
 
   /// Returns true if the lock was lost after the last renewal. The reply to a Release cannot tell,
@@ -341,17 +345,17 @@ class LockedRun {
     const std::string failure = renewer.finish();
 
     if (report.error != 0) {
-      print_error("cannot run " + in_quotes(command_.words.front()) + ": " +
-                  std::strerror(report.error));
+      print_error(formatted("cannot run {}: {}", in_quotes(command_.words.front()),
+                            std::strerror(report.error)));
       release(number);
       if (!report.has_run) return kExitLockError;
       return report.error == ENOENT ? kExitNotFound : kExitNotExecutable;
     }
     if (is_lost || !report.has_run) {
-      print_error("lost the lock " + escaped(command_.name) + ", and ended the command: " +
-                  (failure.empty()
-                       ? "ticketd was suspended for too long, or its watchdog process died"
-                       : failure));
+      print_error(formatted("lost the lock {}, and ended the command: {}", escaped(command_.name),
+                            failure.empty()
+                                ? "ticketd was suspended for too long, or its watchdog process died"
+                                : failure));
       if (!report.has_run || BootClock::now() >= hold_end) release(number);
       return kExitLockLost;
     }
@@ -362,8 +366,9 @@ class LockedRun {
       release(number);
     }
     if (is_lost_late) {
-      print_error("lost the lock " + escaped(command_.name) +
-                  " after its last renewal; another holder may have run at the same time");
+      print_error(formatted(
+          "lost the lock {} after its last renewal; another holder may have run at the same time",
+          escaped(command_.name)));
       return kExitLockLost;
     }
     if (WIFEXITED(report.status)) return WEXITSTATUS(report.status);

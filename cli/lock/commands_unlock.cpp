@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/commands/commands.h"
 #include "cli/console.h"
@@ -22,29 +23,30 @@ int release_holder(const UnlockCommand& command, LockClient& client) {
   };
   const std::string name = escaped(command.name);
   Result<LockClient::Answer> answer = ask(lock::Show{command.name});
-  if (!answer) return fail("cannot unlock " + name + ": " + answer.error().message);
+  if (!answer) return fail(formatted("cannot unlock {}: {}", name, answer.error().message));
   const lock::View held = answer->view;
   const std::string number = std::to_string(command.number.value_or(held.number));
   if (held.is_held() && held.number == command.number.value_or(held.number)) {
     // The request names the owner and the number, so it cannot release a later holder's lock.
     answer = ask(lock::Release{command.name, held.owner, held.number});
     if (!answer) {
-      return fail("outcome unknown: " + answer.error().message + ". To try again without " +
-                  "releasing the next holder's lock, add --number " + number);
+      return fail(
+          formatted("outcome unknown: {}. To try again without releasing the next holder's lock, "
+                    "add --number {}",
+                    answer.error().message, number));
     }
     if (answer->verdict == lock::Verdict::kDone) {
-      const int code = print("released " + name + ", which was held by " + escaped(held.owner) +
-                             " with number " + number + " since " + utc(held.since_ms / 1'000) +
-                             (held.text.empty() ? "" : ": " + escaped(held.text)) + "\n" +
-                             holder_text(answer->view) + "\n");
+      const int code = print(
+          formatted("released {}, which was held by {} with number {} since {}{}\n{}\n", name,
+                    escaped(held.owner), number, utc(held.since_ms / 1'000),
+                    held.text.empty() ? "" : ": " + escaped(held.text), holder_text(answer->view)));
       print_note("If the old holder still runs, it stops only at its next renewal.");
       return code;
     }
   }
   if (!answer->view.is_held()) return print(name + " is not held\n");
-  return fail("nothing was released, because the holder's number is " +
-              std::to_string(answer->view.number) + ", not " + number + "; " +
-              holder_text(answer->view));
+  return fail(formatted("nothing was released, because the holder's number is {}, not {}; {}",
+                        answer->view.number, number, holder_text(answer->view)));
 }
 
 }  // namespace

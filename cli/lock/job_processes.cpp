@@ -12,6 +12,8 @@
 #include <sstream>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::cli {
 namespace {
 
@@ -44,10 +46,10 @@ std::optional<std::size_t> namespace_depth() {
 
 /// Returns the directory of a process in /proc, or one that does not exist.
 std::string directory_of(pid_t process) {
-  if (namespace_depth() == 0) return "/proc/" + std::to_string(process);
+  if (namespace_depth() == 0) return formatted("/proc/{}", process);
   // The description of a pidfd has the id by which /proc knows the process.
   const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
-  const std::string id = field_in("/proc/self/fdinfo/" + std::to_string(handle), "Pid");
+  const std::string id = field_in(formatted("/proc/self/fdinfo/{}", handle), "Pid");
   if (handle >= 0) ::close(handle);
   return "/proc/" + (id.empty() ? "0" : id);
 }

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/rpc/attempts.h"
 #include "replica/members/lineage.h"
@@ -135,8 +136,8 @@ std::size_t LockClient::position_of(const std::string& address) {
 
 std::string holder_text(const lock::View& view) {
   if (!view.is_held()) return escaped(view.name) + " is free now";
-  return escaped(view.name) + " is held by " + escaped(view.owner) + " since " +
-         utc(view.since_ms / 1'000) + (view.text.empty() ? "" : ": " + escaped(view.text));
+  return formatted("{} is held by {} since {}{}", escaped(view.name), escaped(view.owner),
+                   utc(view.since_ms / 1'000), view.text.empty() ? "" : ": " + escaped(view.text));
 }
 
 }  // namespace ticketd::cli

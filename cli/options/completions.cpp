@@ -2,6 +2,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/text/format.h"
 #include "cli/options/option_table.h"
 #include "cli/options/package_files.h"
 
@@ -36,13 +37,14 @@ std::string bash_values() {
   for (const OptionRow& row : kOptions) {
     if (row.accepts.choices == nullptr) continue;
     const auto this_one = [&](const OptionRow& other) { return &other == &row; };
-    cases += "    " + names_of(this_one, "|", true) + ") words='" + row.accepts.choices + "' ;;\n";
+    cases +=
+        formatted("    {}) words='{}' ;;\n", names_of(this_one, "|", true), row.accepts.choices);
   }
   const auto of_kind = [](const char* kind) {
     return names_of([=](const OptionRow& row) { return takes(row, kind); }, "|", true);
   };
-  cases += "    " + of_kind("DIR") + ") action=directory ;;\n";
-  cases += "    " + of_kind("FILE") + ") action=file ;;\n";
+  cases += formatted("    {}) action=directory ;;\n", of_kind("DIR"));
+  cases += formatted("    {}) action=file ;;\n", of_kind("FILE"));
   return cases;
 }
 
@@ -113,31 +115,35 @@ _ticketd() {
   done
   case $before in
 )" + bash_values();
-  out += "    " +
-         names_of(
-             [](const OptionRow& row) {
-               return row.value != nullptr && row.accepts.choices == nullptr &&
-                      !takes(row, "DIR") && !takes(row, "FILE");
-             },
-             "|", true) +
-         ") return ;;\n    *) action=word ;;\n  esac\n";
-  out += "  if [[ $action == word && $word == -* ]]; then\n    words='" +
-         names_of(everywhere, " ", false) + "'\n    case $command in\n";
+  out += formatted("    {}) return ;;\n    *) action=word ;;\n  esac\n",
+                   names_of(
+                       [](const OptionRow& row) {
+                         return row.value != nullptr && row.accepts.choices == nullptr &&
+                                !takes(row, "DIR") && !takes(row, "FILE");
+                       },
+                       "|", true));
+  out += formatted(
+      "  if [[ $action == word && $word == -* ]]; then\n"
+      "    words='{}'\n"
+      "    case $command in\n",
+      names_of(everywhere, " ", false));
   for (const CommandRow& command : command_rows()) {
     const auto own = [&](const OptionRow& row) {
       return !everywhere(row) && (row.commands & only(command.name)) != 0;
     };
     if (const std::string names = names_of(own, " ", false); !names.empty()) {
-      out += "    " + std::string(command.word) + ") words+=' " + names + "' ;;\n";
+      out += formatted("    {}) words+=' {}' ;;\n", command.word, names);
     }
   }
   out += "    esac\n  elif [[ $action == word && ${command:-help} == help ]]; then\n    words='" +
          words_of(kEveryCommand, " ") + "'\n";
   for (const CommandRow& command : command_rows()) {
     if (command.actions == nullptr) continue;
-    out += "  elif [[ $action == word && $command == " + std::string(command.word) +
-           " ]]; then\n    words='" + command.actions +
-           "'\n    [[ $before == \"$command\" ]] || action=file\n";
+    out += formatted(
+        "  elif [[ $action == word && $command == {} ]]; then\n"
+        "    words='{}'\n"
+        "    [[ $before == \"$command\" ]] || action=file\n",
+        command.word, command.actions);
   }
   out += R"(  fi
   case $action in
@@ -180,16 +186,19 @@ commands=(
       "  if [[ -n ${commands[(r)$word:*]} ]]; then command=$word; break; fi\ndone\n";
   for (const OptionRow& row : kOptions) {
     if (row.commands == kEveryCommand) continue;
-    out += "if [[ $command == (" + words_of(row.commands, "|") + ") ]]; then\n  options+=(" +
-           zsh_option(row);
+    out += formatted("if [[ $command == ({}) ]]; then\n  options+=({}", words_of(row.commands, "|"),
+                     zsh_option(row));
     out.pop_back();
     out += ")\nfi\n";
   }
   for (const CommandRow& command : command_rows()) {
     if (command.actions == nullptr) continue;
-    out += "if [[ $command == " + std::string(command.word) +
-           " ]]; then\n  _arguments -s -S $options '1: :' '2:action:(" + command.actions +
-           ")' '*: :_files'\n  return\nfi\n";
+    out += formatted(
+        "if [[ $command == {} ]]; then\n"
+        "  _arguments -s -S $options '1: :' '2:action:({})' '*: :_files'\n"
+        "  return\n"
+        "fi\n",
+        command.word, command.actions);
   }
   return out +
          "_arguments -s -S $options '1:command:{_describe command commands}' \\\n"
@@ -206,8 +215,8 @@ complete -c ticketd -n '__fish_seen_subcommand_from lock; and contains -- -- (co
     out += "complete -c ticketd -n '__fish_use_subcommand; or __fish_seen_subcommand_from help'";
     out += " -a " + std::string(command.word) + " -d " + fish_quoted(command.text) + "\n";
     if (command.actions == nullptr) continue;
-    const std::string after = "complete -c ticketd -n '__fish_seen_subcommand_from " +
-                              std::string(command.word) + "; and ";
+    const std::string after =
+        formatted("complete -c ticketd -n '__fish_seen_subcommand_from {}; and ", command.word);
     const std::string has_action = "__fish_seen_subcommand_from " + std::string(command.actions);
     out.append(after).append("not ").append(has_action);
     out.append("' -a '").append(command.actions).append("'\n");
@@ -216,7 +225,7 @@ complete -c ticketd -n '__fish_seen_subcommand_from lock; and contains -- -- (co
   for (const OptionRow& row : kOptions) {
     out += "complete -c ticketd";
     if (row.commands != kEveryCommand) {
-      out += " -n '__fish_seen_subcommand_from " + words_of(row.commands, " ") + "'";
+      out += formatted(" -n '__fish_seen_subcommand_from {}'", words_of(row.commands, " "));
     }
     out += " -l " + spelled(row).substr(2);
     if (row.letter != 0) out += std::string(" -s ") + row.letter;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
 #include "cli/options/given.h"
@@ -29,12 +30,12 @@ Result<const OptionRow*> setting(const std::string& name, std::string_view value
   const OptionRow* row = find_option(name);
   if (row == nullptr) {
     const OptionRow* meant = meant_option(name, std::string(value), Scope::kSetting);
-    return Error{"unknown option " + in_quotes(name) +
-                 (meant != nullptr ? "; did you mean " + std::string(meant->name) + "?" : "")};
+    return Error{formatted("unknown option {}{}", in_quotes(name),
+                           meant != nullptr ? formatted("; did you mean {}?", meant->name) : "")};
   }
   if (!is_setting(*row)) {
-    return Error{std::string(row->name) + " is not allowed in a file; use " + spelled(*row) +
-                 " on the command line"};
+    return Error{formatted("{} is not allowed in a file; use {} on the command line", row->name,
+                           spelled(*row))};
   }
   return row;
 }
@@ -50,7 +51,8 @@ Result<ConfigLine> parse_line(std::string_view line) {
   const std::string name = (*row)->name;
   const char* expected = (*row)->value == nullptr ? "yes or no" : (*row)->value;
   if (value.empty()) {
-    return Error{name + " needs a value: " + expected + "; to use the default, remove the line"};
+    return Error{
+        formatted("{} needs a value: {}; to use the default, remove the line", name, expected)};
   }
   if (Status plain = check_plain(**row, value); !plain) {
     return Error{name + ": " + plain.error().message};
@@ -97,7 +99,7 @@ Status check_plain(const OptionRow& row, std::string_view value) {
     return Error{in_quotes(value) + " contains a line break or an invisible character: remove it"};
   }
   if (value.starts_with('"') || value.starts_with('\'') || has_typographic_quote(value)) {
-    return Error{"write " + std::string(value) + " without the quotes"};
+    return Error{formatted("write {} without the quotes", value)};
   }
   if (!is_path(row)) return {};
   if (trimmed(value) != value) {
@@ -117,7 +119,7 @@ Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::s
     const std::string_view line = trimmed(without_comment(text.substr(0, end)));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty()) continue;
-    const std::string place = name + ":" + std::to_string(number) + ": ";
+    const std::string place = formatted("{}:{}: ", name, number);
     if (std::any_of(line.begin(), line.end(), is_control)) {
       return Error{place + "unexpected control character; check that this is a text file"};
     }
@@ -132,8 +134,8 @@ Result<std::vector<ConfigLine>> parse_config(std::string_view text, const std::s
                             ? lines.end()
                             : std::ranges::find(lines, parsed->row, &ConfigLine::row);
     if (before != lines.end()) {
-      return Error{place + parsed->row->name + " is already set on line " +
-                   std::to_string(before->number)};
+      return Error{
+          formatted("{}{} is already set on line {}", place, parsed->row->name, before->number)};
     }
     lines.push_back(*std::move(parsed));
   }

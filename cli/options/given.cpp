@@ -6,6 +6,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/options/option_values.h"
 #include "cli/options/values.h"
 
@@ -13,7 +14,7 @@ namespace ticketd::cli {
 namespace {
 
 Error value_missing(const OptionRow& row) {
-  return Error{spelled(row) + " needs a value: " + row.value};
+  return Error{formatted("{} needs a value: {}", spelled(row), row.value)};
 }
 
 /// Parses the arguments one by one. We avoid CLI11 because it misreads an empty value: in `--path=
@@ -38,8 +39,8 @@ class Reader {
       }
       if (argument.size() < 2 || argument.front() != '-') {
         if (is_lock() && words_.size() == 2) {
-          return Error{"put -- before the command '" + escaped(argument) +
-                       "': ticketd lock NAME -- COMMAND ..."};
+          return Error{formatted("put -- before the command '{}': ticketd lock NAME -- COMMAND ...",
+                                 escaped(argument))};
         }
         add_word(at_);
         continue;
@@ -128,8 +129,8 @@ class Reader {
     if (words_.size() > expected && command->actions != nullptr) {
       given_.further.assign(words_.begin() + 2, words_.end());
     } else if (words_.size() > expected) {
-      return Error{"unexpected argument " + in_quotes(words_[expected]) + " after " +
-                   in_quotes(command->word)};
+      return Error{formatted("unexpected argument {} after {}", in_quotes(words_[expected]),
+                             in_quotes(command->word))};
     }
     if (words_.size() >= 2) given_.argument = words_[1];
     if (command->name == CommandName::kHelp && given_.argument && !find_command(words_[1])) {
@@ -167,7 +168,8 @@ Status check_uses(const Given& given) {
   }
   for (const OptionRow& row : kOptions) {
     if (given.has(row) && (row.commands & only(given.command)) == 0) {
-      return Error{spelled(row) + " is only valid with '" + words_of(row.commands, "', '") + "'"};
+      return Error{
+          formatted("{} is only valid with '{}'", spelled(row), words_of(row.commands, "', '"))};
     }
     if (!row.accepts.repeats && given.all(row).size() > 1) {
       return Error{spelled(row) + " is given more than once"};
@@ -242,7 +244,7 @@ std::string command_in_place_of(std::size_t at, std::vector<std::string> argumen
 Error with_hint(Error error, const Reader& reader, const std::vector<std::string>& arguments) {
   if (const auto at = reader.unknown_command_at) {
     const std::string meant = command_in_place_of(*at, arguments);
-    if (!meant.empty()) error.message += "; did you mean " + in_quotes(meant) + "?";
+    if (!meant.empty()) error.message += formatted("; did you mean {}?", in_quotes(meant));
   }
   if (const auto at = reader.unknown_option_at) {
     const OptionRow* meant = option_in_place_of(*at, arguments);
@@ -252,7 +254,7 @@ Error with_hint(Error error, const Reader& reader, const std::vector<std::string
           "--token: other users can see command-line arguments: use --token-file, or set "
           "TICKETD_TOKEN"};
     }
-    error.message += "; did you mean " + spelled(*meant) + "?";
+    error.message += formatted("; did you mean {}?", spelled(*meant));
   }
   return error;
 }

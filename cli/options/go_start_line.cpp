@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "base/text/format.h"
 #include "cli/options/values.h"
 
 namespace ticketd::cli {
@@ -63,15 +64,15 @@ std::string GoStartLine::flag(const std::string& name) const {
 Status GoStartLine::translate(Given& given) {
   const Status set = set_options(given);
   if (set) return {};
-  return Error{set.error().message + ". With this server's own options, the line is `" +
-               (typed_.contains("join") ? "ticketd join HOST:PORT" : "ticketd start") +
-               " --id NUMBER --path DIR --host HOST --raft-port PEER_PORT --redis-port REDIS_PORT`"
-               ". See docs/ids/other-servers.md"};
+  return Error{formatted(
+      "{}. With this server's own options, the line is `{} --id NUMBER --path DIR --host HOST "
+      "--raft-port PEER_PORT --redis-port REDIS_PORT`. See docs/ids/other-servers.md",
+      set.error().message, typed_.contains("join") ? "ticketd join HOST:PORT" : "ticketd start")};
 }
 
 Status GoStartLine::set_options(Given& given) {
   for (const auto& [name, value] : typed_) {
-    if (value.empty()) return Error{"--" + name + " needs a value"};
+    if (value.empty()) return Error{formatted("--{} needs a value", name)};
   }
   if (given.has("cluster")) return Error{given.named("cluster") + " does not fit this start line"};
   const std::string id = given.has("id") ? given.all("id").front() : flag("id");
@@ -87,8 +88,10 @@ Status GoStartLine::set_options(Given& given) {
   if (peer->host != redis->host) {
     // A node that listens on all addresses advertises the host of --raddr.
     if (!is_any_address(*host) || redis->host != *host) {
-      return Error{"a node listens on one host, but --saddr means " + redis->host +
-                   " and --raddr means " + peer->host + ": write the same host in both"};
+      return Error{
+          formatted("a node listens on one host, but --saddr means {} and --raddr means {}: write "
+                    "the same host in both",
+                    redis->host, peer->host)};
     }
     if (!given.has("advertise")) given.set("advertise", {peer->host}, {});
   }
@@ -110,7 +113,7 @@ Status GoStartLine::set_options(Given& given) {
   for (const auto& [name, option, value] : meanings) {
     if (given.has(option) && !typed_.contains(name)) continue;  // a default overrides nothing
     if (given.has(option) && given.origin(option).source == Origin::Source::kCommandLine) {
-      return Error{"--" + name + " already sets " + spelled(option)};
+      return Error{formatted("--{} already sets {}", name, spelled(option))};
     }
     given.set(option, {value}, {});
   }
@@ -120,10 +123,9 @@ Status GoStartLine::set_options(Given& given) {
 void GoStartLine::complete(RunCommand& command, const Given& given) const {
   command.begin.is_go_line = true;
   command.begin.parent = parent_;
-  command.begin.advice = " To join through a member's peer address instead, run `" +
-                         SuggestedCommands(given).with_options("ticketd join HOST:PORT --id " +
-                                                               given.all("id").front()) +
-                         "`";
+  command.begin.advice = formatted(" To join through a member's peer address instead, run `{}`",
+                                   SuggestedCommands(given).with_options(
+                                       "ticketd join HOST:PORT --id " + given.all("id").front()));
   const bool has_empty_host = flag("saddr").starts_with(':') || flag("raddr").starts_with(':');
   command.next_start =
       has_empty_host ? "an empty host means --host: listening on " + command.node.host : "";

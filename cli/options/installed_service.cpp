@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "store/directory.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -69,16 +70,16 @@ std::string command_to_allow(const std::string& path, const User& user, bool is_
           : nullptr;
   // If possible, suggest adding the user to the file's group. Suggesting chgrp is worse, because
   // the members of the old group would lose access.
-  if (owners != nullptr) return "usermod -a -G " + std::string(owners->gr_name) + " " + user.name;
+  if (owners != nullptr) return formatted("usermod -a -G {} {}", owners->gr_name, user.name);
   const std::string word = shell_quoted(path);
-  return is_file ? "chgrp " + user.group_name() + " " + word + "; chmod 640 " + word
+  return is_file ? formatted("chgrp {} {}; chmod 640 {}", user.group_name(), word, word)
                  : "chmod a+x " + word;
 }
 
 Error access_error(const std::string& what, const std::string& path, const User& user,
                    bool is_file) {
-  return Error{"the node runs as user " + user.name + ". That user cannot " + what + ": `" +
-               command_to_allow(path, user, is_file) + "`"};
+  return Error{formatted("the node runs as user {}. That user cannot {}: `{}`", user.name, what,
+                         command_to_allow(path, user, is_file))};
 }
 
 Status check_file(const std::string& file, const User& user) {
@@ -131,7 +132,8 @@ Status check_as_node_user(const Directory& directory, const std::vector<std::str
   for (const std::string& file : files) paths.push_back(std::filesystem::absolute(file));
   if (::initgroups(user->name.c_str(), user->group) != 0 || ::setegid(user->group) != 0 ||
       ::seteuid(user->id) != 0) {
-    return Error{"cannot check the files as user " + user->name + ": " + std::strerror(errno)};
+    return Error{
+        formatted("cannot check the files as user {}: {}", user->name, std::strerror(errno))};
   }
   Status usable;
   for (const std::string& file : paths) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "base/version.h"
 #include "cli/options/help.h"
 #include "cli/options/option_table.h"
@@ -87,8 +88,8 @@ std::string prose(std::string_view text) {
 }
 
 std::string head(const std::string& name, const std::string& section, const std::string& about) {
-  return ".TH " + name + " " + section + " \"\" \"ticketd " + std::string(version()) +
-         "\"\n.nh\n.ad l\n.SH NAME\n" + about + "\n";
+  return formatted(".TH {} {} \"\" \"ticketd {}\"\n.nh\n.ad l\n.SH NAME\n{}\n", name, section,
+                   version(), about);
 }
 
 std::string meaning(const OptionRow& row) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/options/config_file.h"
 #include "cli/options/option_values.h"
 #include "cli/options/values.h"
@@ -29,8 +30,8 @@ std::string reason_to_ignore(const OptionRow* row, const std::string& name,
   if (is_of_kubernetes(value)) return name + " is set by Kubernetes for a Service";
   if (row == nullptr) {
     const OptionRow* meant = meant_option(name.substr(kPrefix.size()), value, Scope::kEnvironment);
-    return name + " is not an option" +
-           (meant != nullptr ? "; did you mean " + variable_of(*meant) + "?" : "");
+    return formatted("{} is not an option{}", name,
+                     meant != nullptr ? formatted("; did you mean {}?", variable_of(*meant)) : "");
   }
   return row->scope == Scope::kCommandLine ? name + " is only allowed on the command line" : "";
 }
@@ -95,8 +96,10 @@ Status add_file(Given& given, const Surroundings& surroundings) {
   const Result<std::string> text = surroundings.read_file(name);
   if (!text && may_do_without) return {};
   if (!text && is_found) {
-    return Error{"the service's configuration: " + text.error().message +
-                 ". Run the command as root (sudo), or choose another data directory with --path"};
+    return Error{
+        formatted("the service's configuration: {}. Run the command as root (sudo), or choose "
+                  "another data directory with --path",
+                  text.error().message)};
   }
   if (!text) return Error{given.named("config") + ": " + text.error().message};
   const Result<std::vector<ConfigLine>> lines = parse_config(*text, name);
@@ -106,7 +109,7 @@ Status add_file(Given& given, const Surroundings& surroundings) {
   std::set<const OptionRow*> wrong;
   for (const ConfigLine& line : *lines) {
     const OptionRow& row = *line.row;
-    Origin origin{Origin::Source::kFile, name + ":" + std::to_string(line.number)};
+    Origin origin{Origin::Source::kFile, formatted("{}:{}", name, line.number)};
     if (wrong.contains(&row)) origin = file.origin(row);
     if (row.accepts.repeats) {
       Given alone;
@@ -142,7 +145,7 @@ Status check_switches(const Given& given) {
     if (row.value != nullptr) continue;
     for (const std::string& value : given.all(row)) {
       if (value != "yes" && value != "no") {
-        return Error{given.named(row) + ": must be yes or no, not '" + value + "'"};
+        return Error{formatted("{}: must be yes or no, not '{}'", given.named(row), value)};
       }
     }
   }
@@ -229,11 +232,11 @@ std::string config_text(const Given& given, const std::vector<std::string>& igno
     }
   }
   for (const std::string& reason : ignored) {
-    text += "# ignored in the environment: " + reason + "\n";
+    text += formatted("# ignored in the environment: {}\n", reason);
   }
   if (!given.service_file.empty() && !given.has("config")) {
     text += "# The installed service has its own options. To see them, run:\n";
-    text += "#   ticketd config --config " + shell_quoted(given.service_file) + "\n";
+    text += formatted("#   ticketd config --config {}\n", shell_quoted(given.service_file));
   }
   return text;
 }

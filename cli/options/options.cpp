@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/options/go_start_line.h"
 #include "cli/options/help.h"
 #include "cli/options/option_sources.h"
@@ -40,16 +41,18 @@ Target target(const Values& values) {
 void check_cluster(const std::vector<std::string>& cluster, Values& values) {
   const std::string name = values.given.named("cluster");
   if (cluster.size() > raft::Configuration::kMaxFounders) {
-    return values.wrong(name + ": too many nodes: " + std::to_string(cluster.size()) +
-                        " (limit: " + std::to_string(raft::Configuration::kMaxFounders) + ")");
+    return values.wrong(formatted("{}: too many nodes: {} (limit: {})", name, cluster.size(),
+                                  raft::Configuration::kMaxFounders));
   }
   for (const std::string& address : cluster) {
     if (std::count(cluster.begin(), cluster.end(), address) > 1) {
-      values.wrong(name + ": " + address + " is listed twice; each node needs its own address");
+      values.wrong(
+          formatted("{}: {} is listed twice; each node needs its own address", name, address));
     }
     if (is_any_address(parse_address(address).value().host)) {
-      values.wrong(name + ": " + address +
-                   " is a wildcard address; use addresses that other machines can reach");
+      values.wrong(
+          formatted("{}: {} is a wildcard address; use addresses that other machines can reach",
+                    name, address));
     }
   }
   if (was_typed(values.given, "cluster") && values.given.command != CommandName::kRejoin) {
@@ -98,11 +101,11 @@ raft::NodeId node_argument(Values& values) {
   const std::string word = row_of(values.given.command).word;
   const std::string text = values.given.argument.value_or("");
   if (text.empty()) {
-    values.wrong(word + " needs the id of a member: ticketd " + word + " ID");
+    values.wrong(formatted("{} needs the id of a member: ticketd {} ID", word, word));
     return {};
   }
   const auto id = parse_number(text, 0, std::numeric_limits<std::uint64_t>::max());
-  if (!id) values.wrong(word + ": the id " + id.error().message);
+  if (!id) values.wrong(formatted("{}: the id {}", word, id.error().message));
   return raft::NodeId(id ? *id : 0);
 }
 
@@ -111,9 +114,8 @@ raft::NodeId node_argument(Values& values) {
 std::string sequence_argument(Values& values) {
   const std::string name = values.given.argument.value_or("");
   if (values.given.argument && (name.empty() || name.size() > ticket::kMaxNameBytes)) {
-    values.wrong(std::string(row_of(values.given.command).word) + ": KEY must be 1 to " +
-                 std::to_string(ticket::kMaxNameBytes) + " bytes long, not " +
-                 std::to_string(name.size()));
+    values.wrong(formatted("{}: KEY must be 1 to {} bytes long, not {}",
+                           row_of(values.given.command).word, ticket::kMaxNameBytes, name.size()));
   }
   return name;
 }
@@ -121,7 +123,7 @@ std::string sequence_argument(Values& values) {
 std::string file_argument(Values& values) {
   const std::string word = row_of(values.given.command).word;
   if (values.given.argument.value_or("").empty()) {
-    values.wrong(word + " needs the name of a file: ticketd " + word + " FILE");
+    values.wrong(formatted("{} needs the name of a file: ticketd {} FILE", word, word));
   }
   return values.given.argument.value_or("");
 }
@@ -134,10 +136,9 @@ std::optional<std::uint64_t> forward_of(Values& values) {
   if (numbers) return *numbers;
   const std::string word = row_of(values.given.command).word;
   values.wrong(
-      (values.given.has("forward")
-           ? values.given.named("forward") + ": must be clock or a whole number, not '" +
-                 escaped(text) + "'"
-           : word + " needs --forward clock or --forward N") +
+      (values.given.has("forward") ? formatted("{}: must be clock or a whole number, not '{}'",
+                                               values.given.named("forward"), escaped(text))
+                                   : word + " needs --forward clock or --forward N") +
       ". Nothing was changed.\n"
       "Sequences must skip the ids that were issued after this data. Choose how:\n"
       "  --forward clock  raises them to the microseconds since 1970, so that no id repeats,\n"
@@ -178,8 +179,8 @@ NextCommand next_command(Values& values) {
   command.sequence = sequence_argument(values);
   if (!values.text("highest").empty()) command.highest = values.number("highest");
   if (values.given.has("idempotency_key") && !ticket::is_key(command.idempotency_key)) {
-    values.wrong("--idempotency-key: must be 1 to " + std::to_string(ticket::kMaxKeyBytes) +
-                 " visible ASCII characters");
+    values.wrong(formatted("--idempotency-key: must be 1 to {} visible ASCII characters",
+                           ticket::kMaxKeyBytes));
   }
   return command;
 }
@@ -190,8 +191,8 @@ ListCommand list_command(Values& values) {
   command.json = values.is_json();
   for (const Option part : {Option("prefix"), Option("after")}) {
     if (values.text(part).size() > ticket::kMaxNameBytes) {
-      values.wrong(spelled(part) + ": must be at most " + std::to_string(ticket::kMaxNameBytes) +
-                   " bytes long");
+      values.wrong(
+          formatted("{}: must be at most {} bytes long", spelled(part), ticket::kMaxNameBytes));
     }
   }
   return command;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text/format.h"
 #include "base/unix_address.h"
 #include "cli/options/option_values.h"
 #include "services/series/checks.h"
@@ -13,13 +14,13 @@ constexpr const char* kDefaultNode = "127.0.0.1:8000";
 
 void require(Option option, Option needed, Values& values) {
   if (values.given.has(option) && !values.given.has(needed)) {
-    values.wrong(spelled(option) + " needs " + spelled(needed));
+    values.wrong(formatted("{} needs {}", spelled(option), spelled(needed)));
   }
 }
 
 void exclude(Option option, Option other, Values& values) {
   if (values.given.has(option) && values.given.has(other)) {
-    values.wrong(spelled(option) + " cannot be combined with " + spelled(other));
+    values.wrong(formatted("{} cannot be combined with {}", spelled(option), spelled(other)));
   }
 }
 
@@ -76,8 +77,7 @@ bool is_word(const std::string& text) {
 void check_work(const load::Work& work, Values& values) {
   constexpr std::size_t kSequenceBytesMax = ticket::kMaxNameBytes - 1 - load::kKeyDigits;
   if (work.sequence.size() > kSequenceBytesMax) {
-    values.wrong("--sequence: must be at most " + std::to_string(kSequenceBytesMax) +
-                 " bytes long");
+    values.wrong(formatted("--sequence: must be at most {} bytes long", kSequenceBytesMax));
   }
   if (!work.command.empty() && work.command.find_first_not_of(" \t\r\n") == std::string::npos) {
     values.wrong("--command: must not be empty");

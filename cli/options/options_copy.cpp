@@ -1,6 +1,7 @@
 // Parses the options of `ticketd copy-tree`.
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/options/option_values.h"
 
 namespace ticketd::cli {
@@ -8,7 +9,7 @@ namespace {
 
 void require_servers(Option option, const std::vector<std::string>& servers, Values& values) {
   if (servers.empty()) {
-    values.wrong("copy-tree needs " + spelled(option) + " HOST:PORT: " + option->text);
+    values.wrong(formatted("copy-tree needs {} HOST:PORT: {}", spelled(option), option->text));
   }
 }
 
@@ -18,7 +19,7 @@ bool has_form_of_path(const std::string& path) {
 
 void check_subtree(const std::string& path, Values& values) {
   if (!has_form_of_path(path)) {
-    values.wrong("--subtree: must be a path such as /app/config, not '" + path + "'");
+    values.wrong(formatted("--subtree: must be a path such as /app/config, not '{}'", path));
   }
   if (path == "/zookeeper" || path.starts_with("/zookeeper/")) {
     values.wrong("--subtree: /zookeeper is reserved for the servers and cannot be copied");
@@ -29,8 +30,8 @@ std::vector<copy::KindRule> kinds(Values& values) {
   std::vector<copy::KindRule> rules;
   const auto add = [&](Option option, std::string pattern, copy::Kind kind) {
     if (!has_form_of_path(pattern) || pattern == "/") {
-      values.wrong(spelled(option) + ": must start with a path such as /locks/*, not '" + pattern +
-                   "'");
+      values.wrong(formatted("{}: must start with a path such as /locks/*, not '{}'",
+                             spelled(option), pattern));
     }
     rules.push_back({std::move(pattern), kind});
   };
@@ -57,7 +58,8 @@ copy::Removal removal(Values& values) {
 void check_tls(Option authorities, Option certificate, const tls::CertificateFiles& files,
                Values& values) {
   if (files.ca.empty() && !files.certificate.empty()) {
-    values.wrong(spelled(certificate) + " requires TLS: add " + spelled(authorities) + " FILE");
+    values.wrong(
+        formatted("{} requires TLS: add {} FILE", spelled(certificate), spelled(authorities)));
   }
 }
 

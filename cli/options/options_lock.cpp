@@ -1,6 +1,7 @@
 // Parses the options of `ticketd lock` and `ticketd unlock`.
 #include <utility>
 
+#include "base/text/format.h"
 #include "base/utf8.h"
 #include "cli/options/option_values.h"
 #include "services/lock/encoding.h"
@@ -20,8 +21,8 @@ LockCommand lock_command(Values& values, Target target) {
     values.wrong(named.error().message);
   }
   if (command.text.size() > lock::kTextBytesMax || !is_utf8(command.text)) {
-    values.wrong("--text: must be UTF-8, and at most " + std::to_string(lock::kTextBytesMax) +
-                 " bytes long");
+    values.wrong(
+        formatted("--text: must be UTF-8, and at most {} bytes long", lock::kTextBytesMax));
   }
   if (given.has("wait")) command.wait = std::chrono::seconds(values.number("wait"));
   if (given.flag("no_wait")) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/options/option_values.h"
 #include "net/access/file.h"
 #include "net/io/socket_file.h"
@@ -25,7 +26,8 @@ void complete_mode(Option option, bool possible, const char* needs, server::Tls&
   if (!values.given.has(option)) {
     mode = possible ? server::Tls::kRequire : server::Tls::kOff;
   } else if (mode != server::Tls::kOff && !possible) {
-    values.wrong(values.given.named(option) + ": " + values.text(option) + " needs " + needs);
+    values.wrong(
+        formatted("{}: {} needs {}", values.given.named(option), values.text(option), needs));
   }
 }
 
@@ -37,9 +39,8 @@ bool is_chosen(const Given& given, Option option) {
 
 void check_times(const server::NodeOptions& node, Values& values) {
   if (node.heartbeat * 3 > node.election_timeout) {
-    values.wrong("--heartbeat: " + std::to_string(node.heartbeat / 1000) +
-                 " ms is more than a third of --election-timeout (" +
-                 std::to_string(node.election_timeout / 1000) + " ms)");
+    values.wrong(formatted("--heartbeat: {} ms is more than a third of --election-timeout ({} ms)",
+                           node.heartbeat / 1000, node.election_timeout / 1000));
   }
   // Members report their active sessions to the leader every 200 ms. The session timeout must be
   // longer than four of these intervals.
@@ -48,10 +49,10 @@ void check_times(const server::NodeOptions& node, Values& values) {
   if (node.zookeeper_timeout_min < kSessionMin ||
       node.zookeeper_timeout_min > node.zookeeper_timeout_max ||
       node.zookeeper_timeout_max > kSessionMax) {
-    values.wrong("--zookeeper-min-timeout and --zookeeper-max-timeout must be from " +
-                 std::to_string(kSessionMin.count()) + "s to " +
-                 std::to_string(kSessionMax.count()) +
-                 "s, and the minimum must not exceed the maximum");
+    values.wrong(
+        formatted("--zookeeper-min-timeout and --zookeeper-max-timeout must be from {}s to {}s, "
+                  "and the minimum must not exceed the maximum",
+                  kSessionMin.count(), kSessionMax.count()));
   }
 }
 
@@ -64,8 +65,8 @@ void check_ports(const server::NodeOptions& node, Values& values) {
   for (const auto& [name, port] : ports) {
     for (const auto& [other, same] : ports) {
       if (port != 0 && port == same && name != other) {
-        return values.wrong(spelled(name) + " and " + spelled(other) + " are both " +
-                            std::to_string(port));
+        return values.wrong(
+            formatted("{} and {} are both {}", spelled(name), spelled(other), port));
       }
     }
   }
@@ -86,8 +87,8 @@ void check_sockets(Values& values) {
   for (const Option name : kSockets) {
     for (const Option other : kSockets) {
       if (values.given.has(name) && name != other && values.text(name) == values.text(other)) {
-        return values.wrong(spelled(name) + " and " + spelled(other) + " are both " +
-                            in_quotes(values.text(name)));
+        return values.wrong(formatted("{} and {} are both {}", spelled(name), spelled(other),
+                                      in_quotes(values.text(name))));
       }
     }
   }
@@ -102,8 +103,10 @@ void check_advertised(const server::NodeOptions& node, Values& values) {
       {Option("advertise_redis"), host(node.advertise_redis)}};
   for (const auto& [option, told] : hosts) {
     if (is_any_address(told)) {
-      values.wrong(spelled(option) + ": cannot advertise the wildcard address " + told +
-                   "; use an address that members and clients can reach");
+      values.wrong(
+          formatted("{}: cannot advertise the wildcard address {}; use an address that members and "
+                    "clients can reach",
+                    spelled(option), told));
     }
   }
   if (node.advertise_redis && !node.redis_port) {

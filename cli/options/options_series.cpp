@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "services/series/checks.h"
 #include "services/series/text/words.h"
 
@@ -84,14 +85,15 @@ Result<ActionRow> action_in(const Given& given) {
   const std::string word = given.argument.value_or("");
   const auto action = std::ranges::find(action_rows(), word, &ActionRow::word);
   if (action == action_rows().end()) {
-    return Error{(word.empty() ? "series needs an action"
-                               : "series: " + in_quotes(word) + " is not an action") +
-                 "; use one of: " + row_of(CommandName::kSeries).actions};
+    return Error{formatted("{}; use one of: {}",
+                           word.empty() ? "series needs an action"
+                                        : formatted("series: {} is not an action", in_quotes(word)),
+                           row_of(CommandName::kSeries).actions)};
   }
-  const std::string usage = ": ticketd series " + word + " " + std::string(action->usage) +
-                            (action->reads_list() ? " [--column ROLE=TITLE]..." : "") +
-                            (action->takes("no_strict") ? " [--no-strict]" : "") +
-                            (action->takes("output") ? " [--output json]" : "");
+  const std::string usage = formatted(": ticketd series {} {}{}{}{}", word, action->usage,
+                                      action->reads_list() ? " [--column ROLE=TITLE]..." : "",
+                                      action->takes("no_strict") ? " [--no-strict]" : "",
+                                      action->takes("output") ? " [--output json]" : "");
   std::size_t count = given.further.size();
   if (action->takes("all") && given.flag("all")) ++count;
   if (action->takes("number") && given.has("number") && count > 0) ++count;
@@ -149,7 +151,7 @@ std::optional<series::Request> replacement_request(const std::string& name, Valu
   constexpr Option kOfDefinitions[] = {"format", "start", "max", "restart", "dates"};
   for (const Option option : kOfDefinitions) {
     if (values.given.has(option))
-      values.wrong("series import does not take " + spelled(option) + " without --replace");
+      values.wrong(formatted("series import does not take {} without --replace", spelled(option)));
   }
   return std::nullopt;
 }
@@ -198,7 +200,7 @@ std::string check_of_same_list(const Given& given) {
         return option == "all" || option == "dry_run" || option == "output" ||
                option == "never_used";
       });
-  return head + " --ignore-last 0" + tail;
+  return formatted("{} --ignore-last 0{}", head, tail);
 }
 
 std::vector<LineCondition> conditions_in(Values& values) {
@@ -221,7 +223,7 @@ std::vector<std::string> files_in(Values& values, bool has_name) {
   for (const std::string& file : files) {
     if (file.empty()) values.wrong("FILE is empty: give the name of a file");
     if (!seen.insert(file).second)
-      values.wrong("the file " + in_quotes(file) + " is given more than once");
+      values.wrong(formatted("the file {} is given more than once", in_quotes(file)));
   }
   return files;
 }
@@ -251,13 +253,14 @@ ListOptions list_options(Values& values) {
     const auto* role = std::ranges::find(kColumnRoles, name);
     if (role == kColumnRoles.end() || name.size() + 1 >= column.size()) {
       values.wrong(
-          "--column: write ROLE=TITLE, not " + in_quotes(column) +
-          ". The roles are number, reference, date, state, reason, fingerprint, series and period");
+          formatted("--column: write ROLE=TITLE, not {}. The roles are number, reference, date, "
+                    "state, reason, fingerprint, series and period",
+                    in_quotes(column)));
     } else if (!list.titles
                     .emplace(static_cast<ColumnRole>(role - kColumnRoles.begin()),
                              column.substr(name.size() + 1))
                     .second) {
-      values.wrong("--column " + name + " is given more than once");
+      values.wrong(formatted("--column {} is given more than once", name));
     }
   }
   std::tie(list.command_head, list.command_tail) =
@@ -272,7 +275,7 @@ void read_options_of_take(SeriesCommand& command, Values& values) {
                                    "where",     "encoding", "separator"};
     for (const Option option : kOfFiles) {
       if (given.has(option))
-        values.wrong("series take does not take " + spelled(option) + " without --file");
+        values.wrong(formatted("series take does not take {} without --file", spelled(option)));
     }
     return;
   }

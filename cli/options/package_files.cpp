@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/options/option_table.h"
 
 namespace ticketd::cli {
@@ -59,7 +60,7 @@ Result<std::string> package_file(const std::string& name) {
     if (name == known) return make();
     names += (names.empty() ? "" : ", ") + std::string(known);
   }
-  return Error{"--print: must be one of " + names + ", not '" + name + "'"};
+  return Error{formatted("--print: must be one of {}, not '{}'", names, name)};
 }
 
 }  // namespace ticketd::cli

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "base/text/format.h"
 
 namespace ticketd::cli {
 namespace {
@@ -16,16 +17,19 @@ bool has_key_or_certificate(const server::SecurityOptions& security) {
 
 Error open_peer_port(const server::SecurityOptions& security) {
   const bool has_key = has_key_or_certificate(security);
-  std::string text = std::string("an access file needs ") +
-                     (has_key ? "`peer_tls = require`" : "a cluster key") +
-                     ", because every local user is an admin on a peer port with plain text\n\n"
-                     "For a single node, or a cluster that is new or stopped, ";
+  std::string text = formatted(
+      "an access file needs {}, because every local user is an admin on a peer port with plain "
+      "text\n\n"
+      "For a single node, or a cluster that is new or stopped, ",
+      has_key ? "`peer_tls = require`" : "a cluster key");
   if (has_key) {
     text += "start every node with:\n  --peer-tls require\n";
   } else {
-    text += std::string("run this once:\n") + kCreateKey +
-            "Then give the key to every node, and to commands such as `ticketd status`:\n"
-            "  --cluster-key cluster.key\n";
+    text += formatted(
+        "run this once:\n"
+        "{}Then give the key to every node, and to commands such as `ticketd status`:\n"
+        "  --cluster-key cluster.key\n",
+        kCreateKey);
   }
   return Error{text +
                "\nA running cluster must switch to TLS before it gets an access file, or while it\n"
@@ -35,14 +39,13 @@ Error open_peer_port(const server::SecurityOptions& security) {
 }
 
 Error data_in_memory(const server::NodeOptions& node) {
-  return Error{"the data directory " + node.path +
-               " is in memory (tmpfs or ramfs), so all numbers would repeat after a reboot, and "
-               "the host " +
-               node.host +
-               " is not a loopback address\n\n"
-               "Choose a directory on a disk with --path. If the node has data, stop it, and move\n"
-               "its directory there first. For a test whose numbers may be lost, use\n"
-               "--durability low instead."};
+  return Error{formatted(
+      "the data directory {} is in memory (tmpfs or ramfs), so all numbers would repeat after a "
+      "reboot, and the host {} is not a loopback address\n\n"
+      "Choose a directory on a disk with --path. If the node has data, stop it, and move\n"
+      "its directory there first. For a test whose numbers may be lost, use\n"
+      "--durability low instead.",
+      node.path, node.host)};
 }
 
 }  // namespace
@@ -94,10 +97,12 @@ Error unprotected(const std::string& host, const server::NodeOptions& node) {
         "  echo \"$(tail -n 1 app.token) lock\" >> access\n";
     options += " --access access";
   }
-  std::string text = "the host " + host + " is not a loopback address, so the node needs " +
-                     missing + ", or --open-access\n\nTo close a new cluster, ";
-  if (!commands.empty()) text += "run this once:\n" + commands + "Then ";
-  text += "start every node with the same files, and with:\n " + options + "\n\n";
+  std::string text = formatted(
+      "the host {} is not a loopback address, so the node needs {}, or --open-access\n\n"
+      "To close a new cluster, ",
+      host, missing);
+  if (!commands.empty()) text += formatted("run this once:\n{}Then ", commands);
+  text += formatted("start every node with the same files, and with:\n {}\n\n", options);
   text +=
       "To leave it open, use --open-access instead. That makes everybody an admin: any client\n"
       "can then void invoices and destroy the cluster.\n\n"

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/options/given.h"
 
 namespace ticketd::cli {
@@ -27,7 +28,7 @@ std::string as_owner(const std::string& directory) {
   struct stat status {};
   if (::geteuid() != 0 || ::stat(directory.c_str(), &status) != 0 || status.st_uid == 0) return "";
   const passwd* owner = ::getpwuid(status.st_uid);
-  return owner == nullptr ? "" : "runuser -u " + std::string(owner->pw_name) + " -- ";
+  return owner == nullptr ? "" : formatted("runuser -u {} -- ", owner->pw_name);
 }
 
 }  // namespace
@@ -71,17 +72,19 @@ std::string SuggestedCommands::stop_first() const {
 
 std::string SuggestedCommands::join(const std::string& contact,
                                     const std::string& id_and_flags) const {
-  const std::string command = "ticketd join " + contact + " --id " + id_and_flags;
+  const std::string command = formatted("ticketd join {} --id {}", contact, id_and_flags);
   // Run the command as the service's user. The service could not read files created by root.
-  return is_service_ ? "runuser -u ticketd -- " + command + " --config " + service_file_
+  return is_service_ ? formatted("runuser -u ticketd -- {} --config {}", command, service_file_)
                      : with_options(command);
 }
 
 std::string SuggestedCommands::beginning() const {
   if (is_service_) {
-    return " To let the service create or join a cluster, add this line to " + service_file_ +
-           " on every node, with the addresses of all nodes: cluster = "
-           "HOST:PORT,HOST:PORT,HOST:PORT. A new cluster then needs `ticketd found` once";
+    return formatted(
+        " To let the service create or join a cluster, add this line to {} on every node, with the "
+        "addresses of all nodes: cluster = HOST:PORT,HOST:PORT,HOST:PORT. A new cluster then needs "
+        "`ticketd found` once",
+        service_file_);
   }
   std::string advice;
   if (!service_file_.empty()) {
@@ -92,21 +95,23 @@ std::string SuggestedCommands::beginning() const {
   if (!directory_.empty() || !may_found_) return advice;
   // In a clone, the default directory is a folder of sources.
   const bool is_in_clone = ::access("store/CMakeLists.txt", F_OK) == 0;
-  return advice + " To begin with a new cluster, run `" + with_options("ticketd start --id 1") +
-         (is_in_clone ? " --path one" : "") + "`. `ticketd --help` lists the commands.";
+  return formatted(
+      "{} To begin with a new cluster, run `{}{}`. `ticketd --help` lists the commands.", advice,
+      with_options("ticketd start --id 1"), is_in_clone ? " --path one" : "");
 }
 
 std::string SuggestedCommands::new_cluster(const std::string& address,
                                            const std::vector<std::uint64_t>& others) const {
-  std::string text = "Start the node:\n  " + start() + "\n";
+  std::string text = formatted("Start the node:\n  {}\n", start());
   if (others.empty()) return text;
   text += "If the old cluster may still serve clients, compare both clusters before you go on.\n";
   if (has_list_) {
-    return text +
-           "Then start the other nodes. A node joins automatically if it has no data, or if\n"
-           "its log says that it must rejoin. On the remaining nodes, destroy the old data "
-           "first:\n  " +
-           with_options("ticketd drop") + "\n  " + start() + "\n";
+    return formatted(
+        "{}Then start the other nodes. A node joins automatically if it has no data, or if\n"
+        "its log says that it must rejoin. On the remaining nodes, destroy the old data first:\n"
+        "  {}\n"
+        "  {}\n",
+        text, with_options("ticketd drop"), start());
   }
   text +=
       "Then start the other nodes. A node joins automatically if its log says that it must "
@@ -114,20 +119,21 @@ std::string SuggestedCommands::new_cluster(const std::string& address,
       "Start each remaining node with its command below, plus its usual options:\n";
   for (const std::uint64_t id : others) {
     // Omit this node's options, because the other nodes have their own paths and ports.
-    text +=
-        "  " +
-        (is_service_ ? *this : SuggestedCommands()).join(address, std::to_string(id) + " --force") +
-        "\n";
+    text += "  " +
+            (is_service_ ? *this : SuggestedCommands()).join(address, formatted("{} --force", id)) +
+            "\n";
   }
-  return text + (is_service_
-                     ? "Once a node is a voter, stop it with Ctrl-C and run\n  " + start() + "\n"
-                     : "");
+  return text +
+         (is_service_
+              ? formatted("Once a node is a voter, stop it with Ctrl-C and run\n  {}\n", start())
+              : "");
 }
 
 std::string SuggestedCommands::after_joining() const {
   return is_service_
-             ? "to hand this node over to the service, stop this process and run `" + start() + "`"
-             : "from now on, start this node with `" + start() + "`";
+             ? formatted("to hand this node over to the service, stop this process and run `{}`",
+                         start())
+             : formatted("from now on, start this node with `{}`", start());
 }
 
 std::string SuggestedCommands::after_drop() const {

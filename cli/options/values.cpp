@@ -1,8 +1,6 @@
 #include "cli/options/values.h"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <numeric>
 #include <optional>
 #include <span>
@@ -10,6 +8,7 @@
 
 #include "base/address.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "base/unix_address.h"
 
@@ -24,8 +23,7 @@ std::string in_quotes(std::string_view text) {
 Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
   const std::optional<std::uint64_t> number = whole_number(text);
   if (!number || *number < least || *number > most) {
-    return Error{"must be a whole number from " + std::to_string(least) + " to " +
-                 std::to_string(most) + ", not '" + std::string(text) + "'"};
+    return Error{formatted("must be a whole number from {} to {}, not '{}'", least, most, text)};
   }
   return *number;
 }
@@ -84,8 +82,10 @@ Result<std::string> parse_site(std::string_view text) {
   const std::string place = is_web ? site.substr(scheme + 3) : "";
   const bool has_usual_port = place.ends_with(site.starts_with("https") ? ":443" : ":80");
   if (has_usual_port || (!parse_host(place).ok() && !parse_address(place).ok())) {
-    return Error{"must be http://HOST[:PORT] or https://HOST[:PORT], not '" + std::string(text) +
-                 "'. Omit the port if it is the default (80 for http, 443 for https)"};
+    return Error{
+        formatted("must be http://HOST[:PORT] or https://HOST[:PORT], not '{}'. Omit the port if "
+                  "it is the default (80 for http, 443 for https)",
+                  text)};
   }
   return site;
 }
@@ -170,11 +170,11 @@ Result<std::uint64_t> in_range(std::optional<std::uint64_t> number, std::uint64_
                                std::uint64_t most, const std::string& expected,
                                std::string_view text) {
   if (number && *number >= least && *number <= most) return *number;
-  return Error{"must be " + expected + ", not " + in_quotes(text)};
+  return Error{formatted("must be {}, not {}", expected, in_quotes(text))};
 }
 
 std::string whole_range(std::uint64_t least, std::uint64_t most) {
-  return "a whole number from " + std::to_string(least) + " to " + std::to_string(most);
+  return formatted("a whole number from {} to {}", least, most);
 }
 
 }  // namespace
@@ -185,8 +185,8 @@ Result<std::chrono::seconds> parse_duration(std::string_view text, std::uint64_t
   const std::uint64_t most_days = std::min<std::uint64_t>(most_s / kDayS, 3650);
   const auto seconds =
       in_range(whole_steps(text, kTimeUnits, kSecondNs), least_s, most_days * kDayS,
-               "whole seconds (as a number, or with ms, s, m, h or d), from " +
-                   std::to_string(least_s) + "s to " + std::to_string(most_days) + "d",
+               formatted("whole seconds (as a number, or with ms, s, m, h or d), from {}s to {}d",
+                         least_s, most_days),
                text);
   if (!seconds) return seconds.error();
   return std::chrono::seconds(*seconds);
@@ -196,17 +196,15 @@ Result<std::chrono::nanoseconds> parse_seconds(std::string_view text,
                                                std::chrono::nanoseconds least,
                                                std::chrono::nanoseconds most) {
   const auto as_text = [](std::chrono::nanoseconds time) {
-    std::array<char, 32> buffer{};
-    std::snprintf(buffer.data(), buffer.size(), "%g", static_cast<double>(time.count()) / 1e9);
-    return std::string(buffer.data());
+    return formatted("{:g}", static_cast<double>(time.count()) / 1e9);
   };
   const std::optional<std::uint64_t> bare = product(text, kSecondNs);
-  const auto time =
-      in_range(bare ? bare : with_units(text, kTimeUnits),
-               static_cast<std::uint64_t>(least.count()), static_cast<std::uint64_t>(most.count()),
-               "a number of seconds from " + as_text(least) + " to " + as_text(most) +
-                   " (or the same time with ms, s, m, h or d)",
-               text);
+  const auto time = in_range(
+      bare ? bare : with_units(text, kTimeUnits), static_cast<std::uint64_t>(least.count()),
+      static_cast<std::uint64_t>(most.count()),
+      formatted("a number of seconds from {} to {} (or the same time with ms, s, m, h or d)",
+                as_text(least), as_text(most)),
+      text);
   if (!time) return time.error();
   return std::chrono::nanoseconds(*time);
 }
@@ -235,7 +233,7 @@ Result<std::size_t> parse_choice(std::string_view text, std::string_view choices
     list += list.empty() ? "" : choices.empty() ? " or " : ", ";
     list += choice;
   }
-  return Error{"must be " + list + ", not '" + std::string(text) + "'"};
+  return Error{formatted("must be {}, not '{}'", list, text)};
 }
 
 }  // namespace ticketd::cli

@@ -12,6 +12,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::client {
 
@@ -36,7 +37,7 @@ Result<std::vector<Endpoint>> resolve(std::string_view server) {
   addrinfo* found = nullptr;
   const int fault =
       ::getaddrinfo(address->host.c_str(), std::to_string(address->port).c_str(), &wanted, &found);
-  if (fault != 0) return Error{"cannot resolve " + name + ": " + ::gai_strerror(fault)};
+  if (fault != 0) return Error{formatted("cannot resolve {}: {}", name, ::gai_strerror(fault))};
   std::vector<Endpoint> endpoints;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
     Endpoint& endpoint = endpoints.emplace_back(Endpoint{name, {}, each->ai_addrlen});

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 
+#include "base/text/format.h"
+
 namespace ticketd::client {
 
 namespace {
@@ -57,9 +59,9 @@ Parsed take_reply(std::string_view& input, RedisReply& reply, int depth) {
 }  // namespace
 
 std::string redis_command(const std::vector<std::string>& words) {
-  std::string text = "*" + std::to_string(words.size()) + "\r\n";
+  std::string text = formatted("*{}\r\n", words.size());
   for (const std::string& word : words) {
-    text += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+    text += formatted("${}\r\n{}\r\n", word.size(), word);
   }
   return text;
 }

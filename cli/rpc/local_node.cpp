@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "replica/services.h"
 #include "store/files/layout.h"
@@ -27,7 +28,7 @@ void add(Addresses& addresses, const std::string& address) {
 }
 
 std::string in_use(const std::string& path) {
-  return "the data directory '" + path + "' is in use";
+  return formatted("the data directory '{}' is in use", path);
 }
 
 Result<store::Identity> identity_in(const std::string& path) {
@@ -93,7 +94,7 @@ Result<store::Identity> read_identity(const std::string& path) {
   } catch (const store::DatabaseError& error) {
     fault = error.what();
   }
-  return Error{"cannot read which node the data in '" + path + "' belongs to: " + fault};
+  return Error{formatted("cannot read which node the data in '{}' belongs to: {}", path, fault)};
 }
 
 Result<std::optional<StoredNode>> read_stored_node(const Directory& directory) {
@@ -135,15 +136,16 @@ Result<Addresses> contacts_of(const Target& target) {
   for (int attempt = 0; attempt < kLockAttempts; ++attempt) {
     if (const auto holder = running_node(path, target.timeout)) {
       if (!holder->peer_address.empty()) return Addresses{holder->peer_address};
-      return Error{in_use(path) + " by process " + std::to_string(holder->pid) +
-                   ", which has not published its address yet: try again, or choose another member "
-                   "with --peer"};
+      return Error{
+          formatted("{} by process {}, which has not published its address yet: try again, or "
+                    "choose another member with --peer",
+                    in_use(path), holder->pid)};
     }
     if (!access || !store::holds_data(path)) break;
     const Result<std::optional<StoredNode>> stored = read_stored_node(target.directory);
     if (!stored) {
-      print_note("cannot read the members' addresses from '" + path +
-                 "': " + stored.error().message);
+      print_note(formatted("cannot read the members' addresses from '{}': {}", path,
+                           stored.error().message));
       break;
     }
     if (*stored) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "net/wire/wire.h"
 
 namespace ticketd::cli {
@@ -104,7 +105,7 @@ Status MemberSnapshot::fetch() const {
       piece.data.size() == 0 ||
       piece.data.size() != std::min(piece_bytes_, total_bytes_ - next_.offset) ||
       piece.offset != next_.offset || piece.total_bytes != total_bytes_) {
-    return Error{"the member at " + address_ + " sent a different piece than requested"};
+    return Error{formatted("the member at {} sent a different piece than requested", address_)};
   }
   window_ += piece.data.view();
   next_.offset += piece.data.size();
@@ -114,7 +115,7 @@ Status MemberSnapshot::fetch() const {
 Status MemberSnapshot::read(std::uint64_t offset, std::span<char> out) const {
   ENSURE_GE(offset, window_begin_);
   if (offset > total_bytes_ || out.size() > total_bytes_ - offset) {
-    return Error{"the snapshot " + name_ + " is truncated"};
+    return Error{formatted("the snapshot {} is truncated", name_)};
   }
   while (next_.offset < offset + out.size()) {
     if (Status fetched = fetch(); !fetched) return fetched;

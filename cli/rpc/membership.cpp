@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "base/text/format.h"
+
 namespace ticketd::cli {
 
 using services::Reason;
@@ -15,13 +17,13 @@ std::vector<std::uint64_t> ids_besides(const raft::Configuration& configuration,
   return ids;
 }
 
-std::string node_name(raft::NodeId node) { return "node " + std::to_string(node.value); }
+std::string node_name(raft::NodeId node) { return formatted("node {}", node.value); }
 
 std::string list_members(const raft::Configuration& configuration) {
   std::string list;
   for (const raft::Member& member : configuration.members()) {
-    list += (list.empty() ? "" : ", ") + std::to_string(member.id.node.value) + " (" +
-            member.addresses.peer + (member.voter ? ")" : ", learner)");
+    list += formatted("{}{} ({}{})", list.empty() ? "" : ", ", member.id.node.value,
+                      member.addresses.peer, member.voter ? "" : ", learner");
   }
   return list;
 }
@@ -68,8 +70,8 @@ Status remove_member(RpcClient& rpc, const Addresses& contacts, raft::MemberId m
     rpc.pause(kBetweenPolls);
   }
   if (!done) return done.error();
-  return Error{"the removal of " + node_name(member.node) + " was not confirmed: " + last +
-               "; run the same command again"};
+  return Error{formatted("the removal of {} was not confirmed: {}; run the same command again",
+                         node_name(member.node), last)};
 }
 
 Result<std::string> transfer_leadership(RpcClient& rpc, const Addresses& contacts,
@@ -82,7 +84,7 @@ Result<std::string> transfer_leadership(RpcClient& rpc, const Addresses& contact
     const auto status =
         expect<net::StatusReply>(rpc.call(target.addresses.peer, net::StatusCall{}, 2));
     if (status && status->self == target.id && status->role == raft::Role::kLeader) {
-      return node_name(target.id.node) + " leads in term " + std::to_string(status->term.value);
+      return formatted("{} leads in term {}", node_name(target.id.node), status->term.value);
     }
     elsewhere = !status || status->self != target.id;
     if (elsewhere || is_final || rpc.is_over()) break;
@@ -93,8 +95,10 @@ Result<std::string> transfer_leadership(RpcClient& rpc, const Addresses& contact
     // We cannot reach the new leader to confirm the transfer, so trust the old leader's answer.
     return done->message;
   }
-  return Error{node_name(target.id.node) + " is not the leader (reply of the old leader: " +
-               done->message + "); `ticketd status` shows the current leader"};
+  return Error{
+      formatted("{} is not the leader (reply of the old leader: {}); `ticketd status` shows the "
+                "current leader",
+                node_name(target.id.node), done->message)};
 }
 
 }  // namespace ticketd::cli

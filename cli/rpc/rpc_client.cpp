@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "base/text/format.h"
 #include "net/exchange.h"
 #include "services/call_encoding.h"
 
@@ -20,8 +21,8 @@ net::Client PeerRpcClient::client(std::chrono::milliseconds time) const {
 }
 
 Error PeerRpcClient::over() const {
-  return Error{"timed out after " + std::to_string(time_.count()) +
-               " ms; increase --request-timeout to wait longer"};
+  return Error{
+      formatted("timed out after {} ms; increase --request-timeout to wait longer", time_.count())};
 }
 
 Result<net::Reply> PeerRpcClient::call(const std::string& address, const net::Call& call,
@@ -56,7 +57,7 @@ std::vector<net::Reply> PeerRpcClient::call_together(const std::vector<net::Call
     send_ahead(calls[sent++]);
   }
   std::vector<net::Reply> replies;
-  std::string loss = "the connection to the node at " + leader + " was lost";
+  std::string loss = formatted("the connection to the node at {} was lost", leader);
   // A new connection would send a call again, so it gets no time for its handshake.
   while (replies.size() < sent && connection.is_open_to(leader)) {
     renew();

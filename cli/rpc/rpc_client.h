@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/text/format.h"
 #include "net/client.h"
 #include "net/clock.h"
 
@@ -118,7 +119,8 @@ Result<T> first_answer(RpcClient& rpc, const std::vector<std::string>& contacts,
     if (answer || is_final) return answer;
     failures += (failures.empty() ? "" : "; ") + answer.error().message;
   }
-  return Error{"no member responds: " + failures + "; use --peer HOST:PORT to try another member"};
+  return Error{
+      formatted("no member responds: {}; use --peer HOST:PORT to try another member", failures)};
 }
 
 }  // namespace ticketd::cli

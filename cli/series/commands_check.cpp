@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/console.h"
 #include "cli/progress.h"
@@ -145,13 +146,13 @@ class SeriesCheck {
 
   void note_unlisted(const DocumentList& list) const {
     if (!list.has_states && unlisted_voids_ > 0) {
-      print_note("void numbers that the list lacks: " + std::to_string(unlisted_voids_) +
-                 ". After a recovery, `resume` needs canceled documents too: export them with the "
-                 "columns state and reason");
+      print_note(
+          formatted("void numbers that the list lacks: {}. After a recovery, `resume` needs "
+                    "canceled documents too: export them with the columns state and reason",
+                    unlisted_voids_));
     }
     if (unlisted_imports_ > 0)
-      print_note("imported documents that are not in the list: " +
-                 std::to_string(unlisted_imports_));
+      print_note(formatted("imported documents that are not in the list: {}", unlisted_imports_));
   }
 
   std::string report() const {

@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
@@ -60,10 +61,11 @@ Result<std::string> digest_of(RegisterReader& reader, const series::Outcome& sho
 void warn_of_missing_documents(const series::Outcome& closing) {
   for (const series::Period& period : closing.periods) {
     if (period.contents.gaps == 0 && period.counts.lost == 0) continue;
-    print_note("Warning: " + (period.label.empty() ? "the series" : "period " + period.label) +
-               " has numbers without a document (gaps: " + series::grouped(period.contents.gaps) +
-               ", lost: " + series::grouped(period.counts.lost) +
-               "). Once it is closed, no import or resume can fill them in.");
+    print_note(
+        formatted("Warning: {} has numbers without a document (gaps: {}, lost: {}). Once it is "
+                  "closed, no import or resume can fill them in.",
+                  period.label.empty() ? "the series" : "period " + period.label,
+                  series::grouped(period.contents.gaps), series::grouped(period.counts.lost)));
   }
 }
 
@@ -72,11 +74,10 @@ Status confirm_closing(const SeriesCommand& command, const series::Outcome& show
   const bool is_closed = shown.series.front().closed ||
                          (close.last && !shown.periods.empty() && shown.periods.front().closed);
   if (is_closed || command.yes) return {};
-  print_note(
-      "This closes " +
-      (close.period.empty() ? "the whole series " : "period " + close.period + " of series ") +
-      series::in_single_quotes(close.series) +
-      " for ever: it will accept no take, void or import.");
+  print_note(formatted(
+      "This closes {}{} for ever: it will accept no take, void or import.",
+      close.period.empty() ? "the whole series " : formatted("period {} of series ", close.period),
+      series::in_single_quotes(close.series)));
   return ask_to_go_ahead(false, command.target.directory.commands.confirmation());
 }
 
@@ -92,9 +93,8 @@ bool can_become(const series::Document& known, const series::Document& line) {
 }
 
 Error contradiction_at(const series::Document& known) {
-  return Error{"the file contradicts the register at " +
-               (known.number ? known.text : series::in_single_quotes(known.reference)) +
-               ": is it the right file?"};
+  return Error{formatted("the file contradicts the register at {}: is it the right file?",
+                         known.number ? known.text : series::in_single_quotes(known.reference))};
 }
 
 /// Brings a period whose closing a recovery has lost back to what its CSV says.
@@ -114,7 +114,8 @@ class Restoration {
     digest_ = hexadecimal(sha256(*file));
     if (lines_.empty() || lines_.back().period != close_.period ||
         lines_.back().number != close_.last) {
-      return Error{"'" + path + "' does not end with the number that --period and --last name"};
+      return Error{
+          formatted("'{}' does not end with the number that --period and --last name", path)};
     }
     if (Status fit = check_lines(); !fit) return fit;
     if (Status free = check_references(); !free) return free;
@@ -155,8 +156,8 @@ class Restoration {
     const series::Document& first = lines_.front();
     if (first.state == series::State::kBefore || first.number <= summary_.definition.start)
       return {};
-    return Error{"the file begins at " + first.text + ", but the series has the start " +
-                 std::to_string(summary_.definition.start)};
+    return Error{formatted("the file begins at {}, but the series has the start {}", first.text,
+                           summary_.definition.start)};
   }
 
   /// Fails if the series has a reference of the file in another period, or without a number.
@@ -233,8 +234,9 @@ class Restoration {
 int print_digests(const SeriesCommand& command, SeriesClient& client,
                   const Result<series::Outcome>& shown) {
   const auto unread = [](const Error& error) {
-    return fail("it is closed, but its register could not be read: " + error.message +
-                ". Run the same command again");
+    return fail(formatted(
+        "it is closed, but its register could not be read: {}. Run the same command again",
+        error.message));
   };
   if (!shown) return unread(shown.error());
   const series::Summary& summary = shown->series.front();
@@ -247,13 +249,14 @@ int print_digests(const SeriesCommand& command, SeriesClient& client,
     Json json = json_for(period);
     json.add("sha256", *digest);
     periods.push_back(json);
-    text += closing_text(summary, &period) + ". SHA-256 of its register: " + *digest + "\n";
+    text += formatted("{}. SHA-256 of its register: {}\n", closing_text(summary, &period), *digest);
   }
   Json json{{"periods", periods}};
   if (const auto* books = std::get_if<series::CloseUntil>(&*command.request)) {
     json.add("closed_until", summary.closed_until.text());
-    text += escaped(summary.name) + (books->date < summary.closed_until ? " was already" : " is") +
-            " closed until " + summary.closed_until.text() + "\n";
+    text += formatted("{}{} closed until {}\n", escaped(summary.name),
+                      books->date < summary.closed_until ? " was already" : " is",
+                      summary.closed_until.text());
   } else if (!std::get<series::Close>(*command.request).last) {
     text += closing_text(summary, nullptr) + "\n";
   }
@@ -266,9 +269,10 @@ int close_books(const SeriesCommand& command, series::CloseUntil close, SeriesCl
   if (!shown) return fail_unchanged(shown.error());
   warn_of_missing_documents(*shown);
   if (close.date > shown->series.front().closed_until && !command.yes) {
-    print_note("This closes the books of series " + series::in_single_quotes(close.series) +
-               " forever: it will accept no take, void or import with a date up to " +
-               close.date.text() + ".");
+    print_note(
+        formatted("This closes the books of series {} forever: it will accept no take, void or "
+                  "import with a date up to {}.",
+                  series::in_single_quotes(close.series), close.date.text()));
     const Status agreed = ask_to_go_ahead(false, command.target.directory.commands.confirmation());
     if (!agreed) return fail(agreed.error());
   }

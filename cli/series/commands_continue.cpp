@@ -2,6 +2,7 @@
 #include <variant>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "cli/lists/table/table_line.h"
 #include "cli/options/values.h"
@@ -35,13 +36,12 @@ Result<series::Place> last_place(const SeriesCommand& command, const series::Pla
   const std::string counter = std::to_string(printed->place.number);
   if (numbering.has_periods() && numbering.format().width() >= kTellingWidth &&
       !summary.is_paused) {
-    print_note(last + " is read as a whole number, whose counter is " + counter + ".");
+    print_note(formatted("{} is read as a whole number, whose counter is {}.", last, counter));
     return printed->place;
   }
-  print_note(last + " is read as the counter. If it is a whole number, run " +
-             series::command_for("continue", summary.name, " " + counter,
-                                 series::period_option(printed->place.period)) +
-             " instead.");
+  print_note(formatted("{} is read as the counter. If it is a whole number, run {} instead.", last,
+                       series::command_for("continue", summary.name, " " + counter,
+                                           series::period_option(printed->place.period))));
   const Status agreed =
       ask_to_go_ahead(command.yes, command.target.directory.commands.confirmation());
   if (!agreed) return agreed.error();
@@ -81,11 +81,11 @@ void note_open_periods(const series::Outcome& shown) {
   std::string names;
   for (const std::string& label : open) names += (names.empty() ? "" : ", ") + label;
   if (open.size() > kOpenPeriodsNamedMax)
-    names = "all without a number from " + open.front() + " to " + open.back();
-  print_note(
-      "These older periods stay open: " + names +
-      ". If the other system has used one, continue it too: " +
-      series::command_for("continue", summary.name, " N", series::period_option(open.front())));
+    names = formatted("all without a number from {} to {}", open.front(), open.back());
+  print_note(formatted(
+      "These older periods stay open: {}. If the other system has used one, continue it too: {}",
+      names,
+      series::command_for("continue", summary.name, " N", series::period_option(open.front()))));
 }
 
 int continue_series(const SeriesCommand& command, SeriesClient& client) {
@@ -109,12 +109,13 @@ int delete_series(const SeriesCommand& command, SeriesClient& client) {
   if (const Status deleted = client.change(*command.request); !deleted)
     return fail(deleted.error());
   for (const series::Period& period : shown ? shown->periods : std::vector<series::Period>()) {
-    print_note("Forgot that the series continued after " + period.last_text +
-               ". If you create it again, run " +
-               series::command_for("continue", command.name, " " + std::to_string(period.last),
-                                   series::period_option(period.label)));
+    print_note(
+        formatted("Forgot that the series continued after {}. If you create it again, run {}",
+                  period.last_text,
+                  series::command_for("continue", command.name, " " + std::to_string(period.last),
+                                      series::period_option(period.label))));
   }
-  return print("deleted " + escaped(command.name) + "\n");
+  return print(formatted("deleted {}\n", escaped(command.name)));
 }
 
 }  // namespace ticketd::cli

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "cli/lists/guesses/advice.h"
 #include "cli/lists/guesses/format_proposal.h"
@@ -30,13 +31,14 @@ Error missing_series(const SeriesCommand& command) {
   const auto proposed = propose_format(command.files.front(), command.list);
   const std::optional<std::string> format = proposed ? *proposed : std::nullopt;
   const std::string option = " --format " + series::shell_word(format.value_or("FORMAT"));
-  return Error{"there is no series " + series::in_single_quotes(command.name) +
-               ": check the name, or declare it with " +
-               series::command_for("create", command.name, "", option) +
-               (format ? ", which prints the numbers as the file has them"
-                       : ". FORMAT must print the numbers exactly as the file has them, as "
-                         "'INV-{year}-{number:4}' prints INV-2026-0042") +
-               (proposed ? "" : "\n" + proposed.error().message)};
+  return Error{formatted("there is no series {}: check the name, or declare it with {}{}{}",
+                         series::in_single_quotes(command.name),
+                         series::command_for("create", command.name, "", option),
+                         format
+                             ? ", which prints the numbers as the file has them"
+                             : ". FORMAT must print the numbers exactly as the file has them, as "
+                               "'INV-{year}-{number:4}' prints INV-2026-0042",
+                         proposed ? "" : "\n" + proposed.error().message)};
 }
 
 constexpr std::string_view kAdviceForAwaited =
@@ -188,8 +190,7 @@ class Insertion {
     const bool is_behind = !is_import_ && add_unreached(survey, plan);
     if (command_.json) json_.add_plan(survey, plan);
     if (plan.contradiction_count > 0) {
-      std::string text =
-          "the list has contradictions (" + std::to_string(plan.contradiction_count) + "):";
+      std::string text = formatted("the list has contradictions ({}):", plan.contradiction_count);
       for (const auto& each : plan.contradictions | std::views::take(kNamedMax))
         text += "\n  " + each.text;
       if (is_import_)
@@ -246,14 +247,15 @@ class Insertion {
     for (const auto& [survey, plan] : plans_)
       harmless += survey.unused.count + survey.void_but_used;
     if (harmless > 0 && !is_import_) {
-      print_note("numbers that are issued but unused, or void but used: " +
-                 std::to_string(harmless) + ". To see them, run `" + command_.check_command + "`");
+      print_note(formatted(
+          "numbers that are issued but unused, or void but used: {}. To see them, run `{}`",
+          harmless, command_.check_command));
     }
     const auto shown = command_.dry_run ? doubts_.size() : std::min(doubts_.size(), kNamedMax);
     for (std::size_t i = 0; i < shown; ++i) print_note(doubts_[i]);
     if (doubts_.size() > shown) {
-      print_note("... and " + std::to_string(doubts_.size() - shown) +
-                 " more warnings. To see all of them, add --dry-run.");
+      print_note(formatted("... and {} more warnings. To see all of them, add --dry-run.",
+                           doubts_.size() - shown));
     }
   }
 
@@ -282,7 +284,7 @@ class Insertion {
       if (!is_for_all_ && !current.last_text.empty())
         last.emplace(current.label, current.last_text);
       for (const auto& [period, text] : last)
-        ends += prefix(survey.summary().name) + "last number: " + text + "\n";
+        ends += formatted("{}last number: {}\n", prefix(survey.summary().name), text);
     }
     if (is_import_) {
       return count_line("documents imported", added_) + count_line("voids", voids) +
@@ -373,8 +375,8 @@ class Insertion {
 
   Error stopped(const std::string& state, const Error& error) const {
     if (command_.files.empty()) return error;
-    return Error{(is_import_ ? "the import is incomplete" : state) + ": " + error.message +
-                 ". When that is solved, the same command continues"};
+    return Error{formatted("{}: {}. When that is solved, the same command continues",
+                           is_import_ ? "the import is incomplete" : state, error.message)};
   }
 
   std::string prefix(const std::string& name) const {

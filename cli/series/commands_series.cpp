@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "cli/console.h"
 #include "cli/lists/table/table_line.h"
@@ -72,8 +73,8 @@ int list_nearly_full(const SeriesCommand& command, SeriesClient& client) {
       json.add("series", summary.name);
       json.add("max", std::to_string(definition.max));
       all.push_back(json);
-      text += escaped(summary.name) + ": last " + period.last_text + ", max " +
-              std::to_string(definition.max) + "\n";
+      text += formatted("{}: last {}, max {}\n", escaped(summary.name), period.last_text,
+                        definition.max);
     }
   };
   const Status read = show_each(client, limited, [&](const std::vector<series::Outcome>& some) {
@@ -135,12 +136,13 @@ void note_if_number(const std::string& name, const std::string& reference, Serie
   const bool needs_number = !document.fingerprint.empty();
   const std::string words = needs_number ? "" : " " + series::shell_word(document.reference);
   const std::string options = needs_number ? " --number=" + series::shell_word(document.text) : "";
-  print_note("The number " + document.text + " belongs to the reference " +
-             series::in_single_quotes(document.reference) +
-             (document.state == series::State::kVoid
-                  ? ", which is void."
-                  : ", and is still issued. To void it, run " +
-                        series::command_for("void", name, words, options + " --reason TEXT")));
+  print_note(
+      formatted("The number {} belongs to the reference {}{}", document.text,
+                series::in_single_quotes(document.reference),
+                document.state == series::State::kVoid
+                    ? ", which is void."
+                    : ", and is still issued. To void it, run " +
+                          series::command_for("void", name, words, options + " --reason TEXT")));
 }
 
 /// With JSON, prints a void document too, but still fails.

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/text/format.h"
 #include "cli/options/options.h"
 #include "cli/rpc/rpc_client.h"
 #include "cli/series/series_client.h"
@@ -13,7 +14,7 @@ namespace ticketd::cli {
 int run_series(const SeriesCommand& command, RpcClient& rpc);
 
 inline std::string count_line(const std::string& what, std::uint64_t count) {
-  return what + ": " + std::to_string(count) + "\n";
+  return formatted("{}: {}\n", what, count);
 }
 
 // Defined in commands_check.cpp.

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/text_file.h"
 #include "cli/console.h"
@@ -99,15 +100,15 @@ class FileTaker {
     if (!index || rest == std::string::npos) return {outcome.message};
     const std::string nothing =
         done_ == 0 ? outcome.message.substr(0, outcome.message.find(" was")) : "nothing more";
-    return {nothing + " was taken, because of line " + std::to_string(file_.lines[done_ + *index]) +
-            outcome.message.substr(rest)};
+    return {formatted("{} was taken, because of line {}{}", nothing, file_.lines[done_ + *index],
+                      outcome.message.substr(rest))};
   }
 
   std::string what_was_taken() const {
-    return "The references up to line " + std::to_string(file_.lines[done_ - 1]) +
-           " have their numbers (" + series::grouped(done_) + " of " +
-           series::grouped(file_.lines.size()) +
-           "). Remove the cause and run the same command again: they keep these numbers.";
+    return formatted(
+        "The references up to line {} have their numbers ({} of {}). Remove the cause and run the "
+        "same command again: they keep these numbers.",
+        file_.lines[done_ - 1], series::grouped(done_), series::grouped(file_.lines.size()));
   }
 
   const SeriesCommand& command_;
@@ -148,10 +149,10 @@ int take_from_file(const SeriesCommand& command, SeriesClient& client) {
   const Result<TakeFile> file = read_takes(command, defaults, test_of_dates(command.name, client));
   if (!file) return fail(file.error().message + "\nNothing was taken.");
   if (file->batches.size() > 1) {
-    print_note("Taking " + series::grouped(file->lines.size()) + " numbers in " +
-               series::grouped(file->batches.size()) +
-               " batches. Each batch is all or nothing, and other takes may come between them. If "
-               "the command is interrupted, run it again.");
+    print_note(
+        formatted("Taking {} numbers in {} batches. Each batch is all or nothing, and other takes "
+                  "may come between them. If the command is interrupted, run it again.",
+                  series::grouped(file->lines.size()), series::grouped(file->batches.size())));
   }
   return FileTaker(command, client, *file, defaults.highest).run();
 }

@@ -5,6 +5,7 @@
 
 #include "base/text/composed.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "services/series/text/words.h"
 
@@ -16,13 +17,16 @@ namespace {
 std::optional<std::string> change_of(const Listed& listed, const series::Document& document,
                                      const series::Numbering& numbering) {
   if (listed.date && document.date.is_set() && listed.date != document.date) {
-    return (listed.date->is_set() ? " has the date " + listed.date->text() : " has no date") +
-           ", but the register has " + document.date.text();
+    return formatted(
+        "{}, but the register has {}",
+        listed.date->is_set() ? " has the date " + listed.date->text() : " has no date",
+        document.date.text());
   }
   if (listed.fingerprint && !document.fingerprint.empty() &&
       listed.fingerprint != document.fingerprint) {
-    return std::string(listed.fingerprint->empty() ? " has no" : " has another") +
-           " fingerprint: the register has " + series::in_single_quotes(document.fingerprint);
+    return formatted("{} fingerprint: the register has {}",
+                     listed.fingerprint->empty() ? " has no" : " has another",
+                     series::in_single_quotes(document.fingerprint));
   }
   const bool has_other_texts = numbering.current_format() > 0 || numbering.format().has_date();
   if (listed.is_bare || !has_other_texts || listed.text(numbering) == document.text) return {};
@@ -45,38 +49,39 @@ bool has_number_of(const Listed& listed, const series::Document* document) {
 std::string Difference::text(const series::Numbering& numbering) const {
   using series::in_single_quotes;
   if (kind == Kind::kUnused) {
-    return "issued but unused: " + document->text + " went to " +
-           in_single_quotes(document->reference) + " at " + utc(document->recorded.time_s);
+    return formatted("issued but unused: {} went to {} at {}", document->text,
+                     in_single_quotes(document->reference), utc(document->recorded.time_s));
   }
   if (kind == Kind::kMissingImport) {
-    return "imported but missing: " + document->text +
-           (document->reference == document->text ? ""
-                                                  : " of " + in_single_quotes(document->reference));
+    return formatted("imported but missing: {}{}", document->text,
+                     document->reference == document->text
+                         ? ""
+                         : " of " + in_single_quotes(document->reference));
   }
   const std::string used =
       listed->text(numbering) +
       (listed->reference.empty() ? "" : " of " + in_single_quotes(listed->reference)) + " (" +
       listed->where() + ")";
   if (kind == Kind::kOtherReference) {
-    return "used for another reference: " + used + " went to " +
-           in_single_quotes(document->reference);
+    return formatted("used for another reference: {} went to {}", used,
+                     in_single_quotes(document->reference));
   }
   if (kind == Kind::kListedTwice) {
-    return "listed twice: " + used + " is also on " + twin->where();
+    return formatted("listed twice: {} is also on {}", used, twin->where());
   }
   if (kind == Kind::kVoidOnlyInList) {
-    return "void only in the list: " + used + " is issued in the register";
+    return formatted("void only in the list: {} is issued in the register", used);
   }
   if (kind == Kind::kVoidButUsed) {
-    return "void but used: " + used + " is void: " + escaped(document->reason);
+    return formatted("void but used: {} is void: {}", used, escaped(document->reason));
   }
   if (kind == Kind::kChanged) {
     return "changed: " + used + change_of(*listed, *document, numbering).value_or("");
   }
-  return "used but unknown: " + used +
-         (document == nullptr                       ? " is not in the register"
-          : document->state == series::State::kLost ? " is recorded as lost"
-                                                    : " was not imported");
+  return formatted("used but unknown: {}{}", used,
+                   document == nullptr                       ? " is not in the register"
+                   : document->state == series::State::kLost ? " is recorded as lost"
+                                                             : " was not imported");
 }
 
 Status check_fit(const series::Document& line, const series::Numbering& numbering,
@@ -84,8 +89,8 @@ Status check_fit(const series::Document& line, const series::Numbering& numberin
   const std::optional<series::PrintedNumber> printed = numbering.read(line.text);
   if (line.number > numbering.definition().max) return Error{" is above the max: raise that first"};
   if (!printed || printed->place != series::Place{line.period, *line.number}) {
-    return Error{" is not the text of number " + std::to_string(*line.number) +
-                 (line.period.empty() ? "" : " of period " + line.period)};
+    return Error{formatted(" is not the text of number {}{}", *line.number,
+                           line.period.empty() ? "" : " of period " + line.period)};
   }
   const series::Date shown = printed->imprint.date;
   const series::Format& format = numbering.formats().at(printed->imprint.format);
@@ -144,8 +149,8 @@ Status check_new_period(const series::Outcome& shown, const std::string& label) 
       !series::Numbering(summary.definition).is_period(label))
     return {};
   if (is_composed(label)) return check_not_future(summary.definition, label, shown.now_s);
-  return Error{"the period " + series::in_single_quotes(label) +
-               " could print like another one: normalize it to NFC"};
+  return Error{formatted("the period {} could print like another one: normalize it to NFC",
+                         series::in_single_quotes(label))};
 }
 
 void RegisterComparison::advance() {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/series/plan.h"
 #include "services/series/text/words.h"
 
@@ -28,8 +29,9 @@ void doubt_dates(const Survey& survey, const Plan& plan, Doubts& all) {
   }
   if (const std::optional<Listed>& listed = survey.out_of_order) {
     all.push_back({"date-out-of-order",
-                   "The series has ordered dates, but at " + survey.on_line(*listed) +
-                       " a lower number has a later date than a higher one.",
+                   formatted("The series has ordered dates, but at {} a lower number has a later "
+                             "date than a higher one.",
+                             survey.on_line(*listed)),
                    listed->line, listed->file});
   }
   if (lacks_dates) {
@@ -54,13 +56,13 @@ void doubt_restart(const Survey& survey, const Plan& plan, Doubts& all) {
     if (number <= earlier_last || earlier_last < definition.start) continue;
     all.push_back(
         {"counter-runs-on",
-         "The counter seems to run on: period " + earlier_period + " ends at " +
-             std::to_string(earlier_last) + ", and the next one begins with " +
-             survey.on_line(added) + ". But the series restarts " +
-             std::string(series::word_for(definition.restart)) + ", at " +
-             std::to_string(definition.start) +
-             ". If it should not, import all documents with --replace --restart never" +
-             (definition.restart == series::Restart::kYearly ? "." : ", or with a longer period."),
+         formatted(
+             "The counter seems to run on: period {} ends at {}, and the next one begins with {}. "
+             "But the series restarts {}, at {}. If it should not, import all documents with "
+             "--replace --restart never{}",
+             earlier_period, earlier_last, survey.on_line(added),
+             series::word_for(definition.restart), definition.start,
+             definition.restart == series::Restart::kYearly ? "." : ", or with a longer period."),
          added.line, added.file});
     return;
   }
@@ -114,12 +116,13 @@ void doubt_unselected(const Survey& survey, const Plan& plan, Doubts& all) {
       continue;
     all.push_back(
         {"skipped-lines",
-         "--where leaves out " + survey.on_line(*listed) +
-             ", so the series would issue that number again. If such lines share the counter of "
-             "the series, select them too. Or, between the import and the first take, run " +
+         formatted(
+             "--where leaves out {}, so the series would issue that number again. If such lines "
+             "share the counter of the series, select them too. Or, between the import and the "
+             "first take, run {}. If they have their own counter, confirm.",
+             survey.on_line(*listed),
              series::command_for("continue", survey.summary().name, " " + std::to_string(number),
-                                 series::period_option(period)) +
-             ". If they have their own counter, confirm.",
+                                 series::period_option(period))),
          listed->line, listed->file});
   }
 }
@@ -149,13 +152,13 @@ void doubt_below_import(const Survey& survey, Doubts& all) {
         listed.place.number >= period.first_line() ||
         listed.place.number < survey.summary().definition.start)
       continue;
-    all.push_back({"below-import",
-                   survey.on_line(listed) +
-                       " would be left out, because an import has marked it as from before "
-                       "ticketd. Its reference could get a second number. To keep it, first run " +
-                       series::command_for("import", survey.summary().name, " FILE") +
-                       " with such documents.",
-                   listed.line, listed.file});
+    all.push_back(
+        {"below-import",
+         formatted(
+             "{} would be left out, because an import has marked it as from before ticketd. Its "
+             "reference could get a second number. To keep it, first run {} with such documents.",
+             survey.on_line(listed), series::command_for("import", survey.summary().name, " FILE")),
+         listed.line, listed.file});
     return;
   }
 }
@@ -169,21 +172,22 @@ void doubt_lost_import(const Survey& survey, const Plan& plan, Doubts& all) {
   if (!survey.numbering.has_periods() && !list.empty() &&
       list.place(0).number <= summary.definition.start + kUnlistedUnaskedMax)
     return;
-  all.push_back({"register-empty",
-                 "The register is empty. If the series continues another system's numbers, the "
-                 "recovery has lost them: first repeat your `continue`, or run " +
-                     series::command_for("import", summary.name, " FILE") +
-                     " with that system's export."});
+  all.push_back(
+      {"register-empty",
+       formatted(
+           "The register is empty. If the series continues another system's numbers, the recovery "
+           "has lost them: first repeat your `continue`, or run {} with that system's export.",
+           series::command_for("import", summary.name, " FILE"))});
 }
 
 /// The application's list need not have the imported documents, so it cannot reveal this.
 void doubt_incomplete_import(const Survey& survey, Doubts& all) {
   if (!survey.summary().is_paused || !survey.shown.detail(series::kIncompleteDetail)) return;
   all.push_back({"import-incomplete",
-                 "The recovered data is from the middle of `import --replace`, so numbers of the "
-                 "other system could be issued again. If you have not yet done so, first run " +
-                     series::command_for("import", survey.summary().name, " FILE") +
-                     " with that system's export."});
+                 formatted("The recovered data is from the middle of `import --replace`, so "
+                           "numbers of the other system could be issued again. If you have not yet "
+                           "done so, first run {} with that system's export.",
+                           series::command_for("import", survey.summary().name, " FILE"))});
 }
 
 void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubts& all) {
@@ -195,30 +199,29 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
     extends = extends || number >= first_free(survey, plan, period);
     unused_last.erase(period);
     if (std::exchange(previous, period) == period || survey.last.contains(period)) continue;
-    all.push_back(
-        {"begins-period",
-         survey.on_line(added) + " would begin the period " + period +
-             ", which cannot be undone. Leave out drafts, and the numbers of other series. If the "
-             "recovery has lost this period, keep its lines, and confirm.",
-         added.line, added.file});
+    all.push_back({"begins-period",
+                   formatted("{} would begin the period {}, which cannot be undone. Leave out "
+                             "drafts, and the numbers of other series. If the recovery has lost "
+                             "this period, keep its lines, and confirm.",
+                             survey.on_line(added), period),
+                   added.line, added.file});
   }
   for (const auto& [period, last] : plan.continuations) {
-    all.push_back(
-        {"continues-period",
-         "The series would continue after " +
-             survey.numbering.text(period, last, {.format = survey.numbering.current_format()}) +
-             ", because the list says that the numbers up to it are from before ticketd."});
+    all.push_back({"continues-period",
+                   formatted("The series would continue after {}, because the list says that the "
+                             "numbers up to it are from before ticketd.",
+                             survey.numbering.text(
+                                 period, last, {.format = survey.numbering.current_format()}))});
   }
   if (const auto& awaited = survey.summary().awaited;
       awaited.size() == series::kAwaitedPeriodsMax) {
     all.push_back(
         {"unchecked-periods",
-         "Another cluster was ahead in " + std::to_string(awaited.size()) +
-             " periods or more, and its numbers in those before " +
-             escaped(awaited.front().period) +
-             " were not kept. If the list lacks any, they would be issued again. Check it "
-             "against that cluster's data first "
-             "(docs/operating/two-clusters.md#compare-both-clusters)."});
+         formatted(
+             "Another cluster was ahead in {} periods or more, and its numbers in those before {} "
+             "were not kept. If the list lacks any, they would be issued again. Check it against "
+             "that cluster's data first (docs/operating/two-clusters.md#compare-both-clusters).",
+             awaited.size(), escaped(awaited.front().period))});
   }
   doubt_lost_import(survey, plan, all);
   doubt_incomplete_import(survey, all);
@@ -239,9 +242,9 @@ void doubt_resume(const Survey& survey, const Plan& plan, bool has_states, Doubt
   } else if (is_paused && unlisted > std::min(kUnlistedUnaskedMax, known / 3)) {
     all.push_back(distrust(
         "list-lacks-numbers",
-        "The list lacks " + std::to_string(unlisted) + " of the " + std::to_string(known) +
-            " numbers that the register knows" +
-            (survey.unused.count == 0 ? ", which are void" : ", such as " + survey.unused.first)));
+        formatted(
+            "The list lacks {} of the {} numbers that the register knows{}", unlisted, known,
+            survey.unused.count == 0 ? ", which are void" : ", such as " + survey.unused.first)));
   }
   // Nothing shows that a recovery has lost a closing.
   if (!is_paused || plan.voids.empty()) return;
@@ -257,19 +260,22 @@ Doubts doubts_about(const Survey& survey, const Plan& plan, bool has_states) {
   Doubts all;
   if (plan.skipped >
       std::min(kSkippedUnaskedMax, plan.documents / (is_import ? 10 : 1) + kSkippedMargin)) {
-    all.push_back({"many-skipped", std::to_string(plan.skipped) + " numbers would be recorded as " +
-                                       (is_import ? "gaps" : "lost") +
-                                       ", which cannot be undone. Check that the list is complete, "
-                                       "and that its highest numbers are right."});
+    all.push_back({"many-skipped",
+                   formatted("{} numbers would be recorded as {}, which cannot be undone. Check "
+                             "that the list is complete, and that its highest numbers are right.",
+                             plan.skipped, is_import ? "gaps" : "lost")});
   }
   if (const auto& [count, first] = survey.changed; count > 0) {
-    all.push_back({"changed", "Documents differ from the register (" + std::to_string(count) +
-                                  "), which keeps what it has. The first one is " + first + "."});
+    all.push_back({"changed", formatted("Documents differ from the register ({}), which keeps what "
+                                        "it has. The first one is {}.",
+                                        count, first)});
   }
   if (const auto& [count, first] = survey.listed_twice; count > 0) {
-    all.push_back({"listed-twice", "Numbers are listed twice (" + std::to_string(count) +
-                                       "), such as " + first +
-                                       ". Two documents may have the same number."});
+    all.push_back(
+        {"listed-twice",
+         formatted(
+             "Numbers are listed twice ({}), such as {}. Two documents may have the same number.",
+             count, first)});
   }
   if (survey.summary().definition.has_ordered_dates) doubt_dates(survey, plan, all);
   is_import ? doubt_import(survey, plan, all) : doubt_resume(survey, plan, has_states, all);
@@ -284,9 +290,9 @@ std::vector<Objection> unreached_numbers(const Survey& survey, const Plan& plan)
   for (const auto& [period, number, text] : survey.summary().awaited) {
     const std::uint64_t next = std::max(first_free(survey, plan, period), listed[period]);
     if (next > number || is_sealed(survey.shown, period, {})) continue;
-    all.push_back({"behind-other-cluster", "another cluster has issued the numbers up to " +
-                                               escaped(text) + ", but the list lacks the last " +
-                                               std::to_string(number + 1 - next) + " of them"});
+    all.push_back({"behind-other-cluster", formatted("another cluster has issued the numbers up to "
+                                                     "{}, but the list lacks the last {} of them",
+                                                     escaped(text), number + 1 - next)});
   }
   return all;
 }

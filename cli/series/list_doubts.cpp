@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "cli/console.h"
 #include "cli/series/series_client.h"
@@ -51,7 +52,7 @@ struct ListReview {
     for (const series::Summary& each : *declared) unknown.erase(each.name);
     if (unknown.empty()) return {};
     doubt("undeclared-series",
-          "The list has series that were not created (" + series::some_names(unknown) + ")");
+          formatted("The list has series that were not created ({})", series::some_names(unknown)));
     return {};
   }
 
@@ -70,9 +71,9 @@ struct ListReview {
       } else if (*file.written_s + margin_s < recovered_s) {
         const std::string name =
             list.files.size() > 1 ? " " + series::in_single_quotes(file.path) : "";
-        doubt("list-old", "The list" + name + " was written " +
-                              span(recovered_s - *file.written_s) +
-                              (is_known ? " before the recovery" : " ago"));
+        doubt("list-old",
+              formatted("The list{} was written {}{}", name, span(recovered_s - *file.written_s),
+                        is_known ? " before the recovery" : " ago"));
       }
     }
     return {};
@@ -82,8 +83,7 @@ struct ListReview {
 }  // namespace
 
 Objection doubt_about_missing_list(const PausedSeries& paused) {
-  std::string text =
-      "These series (" + std::to_string(paused.size()) + ") were not resumed with a list:\n";
+  std::string text = formatted("These series ({}) were not resumed with a list:\n", paused.size());
   for (const auto* each : paused | std::views::take(kNamedMax)) text += "  " + line_for(*each);
   return {"no-list", text + "If they have issued later numbers, they would issue them again."};
 }

@@ -1,5 +1,7 @@
 #include "cli/series/number_ranges.h"
 
+#include "base/text/format.h"
+
 namespace ticketd::cli {
 
 void NumberRanges::add(const series::Document& first, const series::Document& last) {
@@ -20,7 +22,7 @@ std::string NumberRanges::text() const {
     all += (all.empty() ? "" : ", ") + first.text;
     if (last.number != first.number) all += " to " + last.text;
   }
-  return unnamed_ == 0 ? all : all + ", and " + std::to_string(unnamed_) + " more";
+  return unnamed_ == 0 ? all : formatted("{}, and {} more", all, unnamed_);
 }
 
 }  // namespace ticketd::cli

@@ -4,6 +4,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/text/format.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::cli {
@@ -31,7 +32,8 @@ struct Planner {
     contradict({kind, survey.on_line(listed) + predicate, listed.line, listed.file});
   }
   void contradict_reference(std::string_view kind, const Listed& listed, const std::string& has) {
-    contradict({kind, series::in_single_quotes(survey.reference_for(listed)) + " has " + has,
+    contradict({kind,
+                formatted("{} has {}", series::in_single_quotes(survey.reference_for(listed)), has),
                 listed.line, listed.file});
   }
 
@@ -95,9 +97,9 @@ struct Planner {
     if (const std::string reference = survey.reference_for(listed); reference.empty()) {
       ++plan.skipped;
     } else if (const auto [other, is_new] = added.emplace(reference, position); !is_new) {
-      contradict_reference(
-          "two-numbers", listed,
-          "both " + survey.on_line(lines[other->second]) + " and " + survey.on_line(listed));
+      contradict_reference("two-numbers", listed,
+                           formatted("both {} and {}", survey.on_line(lines[other->second]),
+                                     survey.on_line(listed)));
     }
     return true;
   }
@@ -143,11 +145,12 @@ struct Planner {
     }
     const Listed above = lines[widest.above];
     contradict({"too-many-skipped",
-                "more than " + std::to_string(kSkippedMax) +
-                    " numbers would be recorded as gaps. Check the widest gap, between " +
-                    (widest.below == widest.above ? "the series' other numbers"
-                                                  : survey.on_line(lines[widest.below])) +
-                    " and " + survey.on_line(above),
+                formatted("more than {} numbers would be recorded as gaps. Check the widest gap, "
+                          "between {} and {}",
+                          kSkippedMax,
+                          widest.below == widest.above ? "the series' other numbers"
+                                                       : survey.on_line(lines[widest.below]),
+                          survey.on_line(above)),
                 above.line, above.file});
   }
 
@@ -179,8 +182,8 @@ struct Planner {
       const std::string& text = known->second.text;
       const Listed first = lines[added.at(known->first)];
       contradict_reference(text.empty() ? "issued-and-void" : "two-numbers", first,
-                           survey.on_line(first) + ", but in the register it " +
-                               (text.empty() ? "is void" : "has " + text));
+                           formatted("{}, but in the register it {}", survey.on_line(first),
+                                     text.empty() ? "is void" : "has " + text));
     }
   }
 
@@ -287,9 +290,10 @@ Plan plan_resume(const Survey& survey, std::size_t named_max) {
       const std::string& name = survey.summary().name;
       return planner.contradict(
           "too-many-skipped", listed,
-          " would leave more than " + std::to_string(kSkippedMax) +
-              " numbers lost. If another system issued them, first run " +
-              series::command_for("continue", name, " LAST", series::period_option(period)));
+          formatted(
+              " would leave more than {} numbers lost. If another system issued them, first run {}",
+              kSkippedMax,
+              series::command_for("continue", name, " LAST", series::period_option(period))));
     }
     if (listed.reference.empty() && number < first_free(survey, plan, period)) return;  // a gap
     if (planner.add(listed, position) && listed.state == series::State::kVoid &&

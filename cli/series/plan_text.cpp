@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/series/plan.h"
 
 namespace ticketd::cli {
@@ -34,12 +35,12 @@ std::vector<std::string> period_lines(const Survey& survey, const Plan& plan) {
   std::vector<std::string> lines;
   lines.reserve(periods.size());
   for (const auto& [period, sums] : periods) {
-    lines.push_back(
-        (period.empty() ? "" : "period " + period + ": ") + "new documents " +
-        std::to_string(sums.documents) + " (void " + std::to_string(sums.voids) +
-        (plan.source == series::Source::kImport ? "), gaps " : "), lost ") +
-        std::to_string(sums.new_lines + sums.filled - sums.documents) + ", next number " +
-        survey.numbering.text(period, sums.next, {.format = survey.numbering.current_format()}));
+    lines.push_back(formatted(
+        "{}new documents {} (void {}), {} {}, next number {}",
+        period.empty() ? "" : formatted("period {}: ", period), sums.documents, sums.voids,
+        plan.source == series::Source::kImport ? "gaps" : "lost",
+        sums.new_lines + sums.filled - sums.documents,
+        survey.numbering.text(period, sums.next, {.format = survey.numbering.current_format()})));
   }
   return lines;
 }
@@ -83,21 +84,21 @@ std::vector<std::string> notes_about(const Survey& survey, const Plan& plan) {
   if (!plan.late_cancellations.empty())
     notes.push_back(late_cancellations_text(plan.late_cancellations));
   if (plan.postponed_voids > 0) {
-    notes.push_back(
-        "Warning: the series is paused, so these voids must be in the list for `resume`: " +
-        std::to_string(plan.postponed_voids));
+    notes.push_back(formatted(
+        "Warning: the series is paused, so these voids must be in the list for `resume`: {}",
+        plan.postponed_voids));
   }
   if (survey.not_compared > 0)
-    notes.push_back("left out, because they are from before ticketd: " +
-                    std::to_string(survey.not_compared));
+    notes.push_back(
+        formatted("left out, because they are from before ticketd: {}", survey.not_compared));
   if (!survey.completions.empty())
-    notes.push_back("known documents that get a date or a fingerprint: " +
-                    std::to_string(survey.completions.size()));
+    notes.push_back(formatted("known documents that get a date or a fingerprint: {}",
+                              survey.completions.size()));
   if (const auto& [count, first] = survey.not_added; count > 0) {
     notes.push_back(
-        "Warning: the list's reference, date or fingerprint cannot be added to known documents "
-        "(" +
-        std::to_string(count) + "), such as " + first + ".");
+        formatted("Warning: the list's reference, date or fingerprint cannot be added to known "
+                  "documents ({}), such as {}.",
+                  count, first));
   }
   std::ranges::move(period_lines(survey, plan), std::back_inserter(notes));
   if (plan.source == series::Source::kImport) return notes;

@@ -1,6 +1,7 @@
 #include "cli/series/recovery_advice.h"
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/lists/lines/notes.h"
 #include "services/series/encoding.h"
 #include "services/series/text/words.h"
@@ -16,9 +17,8 @@ std::string series_totals(const replica::RecoveryPlan& plan) {
     numbers += counts.documents() + counts.lost;
   }
   if (known == 0) return "";
-  return "It has " + std::to_string(known) + " series with " + std::to_string(numbers) +
-         (numbers == 1 ? " number" : " numbers") +
-         ". Series will be paused until you resume them.\n";
+  return formatted("It has {} series with {}{}. Series will be paused until you resume them.\n",
+                   known, numbers, numbers == 1 ? " number" : " numbers");
 }
 
 std::string awaited_numbers(const replica::RecoveryPlan& plan) {
@@ -29,8 +29,10 @@ std::string awaited_numbers(const replica::RecoveryPlan& plan) {
               (awaited.missing ? " (this series will be created)" : ""));
   }
   if (lines.empty()) return "";
-  return "Otherwise `series resume` needs lists that reach these numbers, or --never-used:\n  " +
-         lines.text() + "\n";
+  return formatted(
+      "Otherwise `series resume` needs lists that reach these numbers, or --never-used:\n"
+      "  {}\n",
+      lines.text());
 }
 
 std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedCommands& commands) {
@@ -45,17 +47,21 @@ std::string how_to_resume(const replica::RecoveryPlan& plan, const SuggestedComm
   }
   const std::string all = commands.with_options("ticketd series resume --all");
   if (lines.empty()) {
-    return "Series are paused, although this data has none.\nIf you had some, create them again "
-           "once the cluster runs, and run\n`" +
-           commands.with_options("ticketd series resume NAME FILE") + "` for each.\nThen run `" +
-           all + "`, so that new series can issue numbers.\n";
+    return formatted(
+        "Series are paused, although this data has none.\n"
+        "If you had some, create them again once the cluster runs, and run\n"
+        "`{}` for each.\n"
+        "Then run `{}`, so that new series can issue numbers.\n",
+        commands.with_options("ticketd series resume NAME FILE"), all);
   }
-  return "All series are paused. First repeat any lost creations, new formats, imports and "
-         "closings.\n"
-         "Then export the documents of each series from your applications to a new FILE, and "
-         "run:\n  " +
-         lines.text() + "\nWhen every series has had its FILE, end the pause:\n  " + all +
-         "\nThen make a new backup. docs/invoices/resume.md explains each step.";
+  return formatted(
+      "All series are paused. First repeat any lost creations, new formats, imports and closings.\n"
+      "Then export the documents of each series from your applications to a new FILE, and run:\n"
+      "  {}\n"
+      "When every series has had its FILE, end the pause:\n"
+      "  {}\n"
+      "Then make a new backup. docs/invoices/resume.md explains each step.",
+      lines.text(), all);
 }
 
 }  // namespace ticketd::cli

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "cli/series/series_client.h"
 #include "services/series/checks.h"
@@ -30,18 +31,18 @@ Result<Objection> Replacement::question(const Plan& plan) const {
         "with all documents of the other system"};
   }
   const series::Summary &before = old.series.front(), &after = fresh.series.front();
-  std::string text = "This discards all imports and continuations of series " +
-                     series::in_single_quotes(before.name) + " (" + text_of(before.counts) + ").";
+  std::string text = formatted("This discards all imports and continuations of series {} ({}).",
+                               series::in_single_quotes(before.name), text_of(before.counts));
   for (const series::Period& period :
        old.periods | std::views::reverse | std::views::take(kNamedMax))
-    text += "\n  up to " + period.last_text + ": " + text_of(period.counts);
+    text += formatted("\n  up to {}: {}", period.last_text, text_of(period.counts));
   if (old.periods.size() > kNamedMax)
-    text += "\n  ... and " + std::to_string(old.periods.size() - kNamedMax) + " more";
+    text += formatted("\n  ... and {} more", old.periods.size() - kNamedMax);
   if (!old.periods.empty()) text += "\nNumbers after the end of the new list will be issued again.";
   if (after.definition != before.definition) {
-    text += "\nOld definition: " + text_of(before.definition) +
-            (before.earlier.empty() ? "" : ", and earlier formats") +
-            "\nNew definition: " + text_of(after.definition);
+    text +=
+        formatted("\nOld definition: {}{}\nNew definition: {}", text_of(before.definition),
+                  before.earlier.empty() ? "" : ", and earlier formats", text_of(after.definition));
   }
   return Objection{"replaces-import", text};
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <variant>
 
+#include "base/text/format.h"
 #include "cli/options/values.h"
 #include "cli/rpc/attempts.h"
 #include "services/series/series.h"
@@ -16,8 +17,8 @@ namespace {
 /// Tells the user what to do if the outcome of the change is unknown.
 std::string advice_for(const series::Request& change) {
   if (describe(change).effect == services::Effect::kIdempotent) return "Run the same command again";
-  return "Run " + series::command_for("get", series_of(change), "") +
-         " before you repeat the command";
+  return formatted("Run {} before you repeat the command",
+                   series::command_for("get", series_of(change), ""));
 }
 
 }  // namespace
@@ -59,7 +60,7 @@ Result<series::Outcome> SeriesClient::ask_for_verdict(const series::Request& req
   // The refusal of a batch says that nothing was taken, which may be wrong here.
   if (outcome && is_batch) why = "a reply was lost, and the repeated batch was refused";
   return refuse(series::Verdict::kOutcomeUnknown,
-                "outcome unknown: " + why + ". " + advice_for(request));
+                formatted("outcome unknown: {}. {}", why, advice_for(request)));
 }
 
 net::ServiceCall SeriesClient::call_for(const series::Request& request) const {

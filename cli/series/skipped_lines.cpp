@@ -1,5 +1,6 @@
 #include "cli/series/skipped_lines.h"
 
+#include "base/text/format.h"
 #include "cli/console.h"
 #include "cli/series/plan.h"
 #include "services/series/text/words.h"
@@ -34,8 +35,7 @@ void SkippedLines::print() const {
   const std::vector<const SkippedLine*> all = notable();
   for (const SkippedLine* line : all | std::views::take(kNamedMax))
     print_note(series::in_single_quotes(line->file) + ": " + line->text);
-  if (all.size() > kNamedMax)
-    print_note("... and " + std::to_string(all.size() - kNamedMax) + " more");
+  if (all.size() > kNamedMax) print_note(formatted("... and {} more", all.size() - kNamedMax));
 }
 
 }  // namespace ticketd::cli

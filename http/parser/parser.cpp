@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/text/format.h"
 
 namespace ticketd::http {
 
@@ -95,8 +96,9 @@ Parsed Parser::next_head(std::string_view& input) {
       return read_head(head_.empty() ? taken : head_, input);
     }
     if (head_.size() == limits_.header_bytes) {
-      return fail(Status::kHeadersTooLarge, "the request line and headers are larger than " +
-                                                std::to_string(limits_.header_bytes) + " bytes");
+      return fail(
+          Status::kHeadersTooLarge,
+          formatted("the request line and headers are larger than {} bytes", limits_.header_bytes));
     }
     return NeedMore{};
   }
@@ -227,7 +229,7 @@ bool Parser::check_body_size(std::uint64_t bytes) {
     return true;
   }
   return refuse(Status::kContentTooLarge,
-                "the body is larger than " + std::to_string(limits_.body_bytes) + " bytes");
+                formatted("the body is larger than {} bytes", limits_.body_bytes));
 }
 
 bool Parser::on_chunk_header() {
@@ -258,8 +260,9 @@ bool Parser::check_framing(const char* end) {
   framing_ = end;
   framing_bytes_ += framing.size();
   if (framing_bytes_ > limits_.header_bytes) {
-    return refuse(Status::kHeadersTooLarge, "chunk extensions or trailers are larger than " +
-                                                std::to_string(limits_.header_bytes) + " bytes");
+    return refuse(
+        Status::kHeadersTooLarge,
+        formatted("chunk extensions or trailers are larger than {} bytes", limits_.header_bytes));
   }
   for (std::size_t offset = 0; offset < framing.size();) {
     const LineScanner::Found found = lines_.next(framing, offset);

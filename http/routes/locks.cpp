@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "http/answers.h"
@@ -90,12 +91,12 @@ Json json_of(const View& view, std::uint64_t now_us) {
 /// Describes the lock in one human-readable line, without a newline.
 std::string text_of(const View& view, std::uint64_t now_us) {
   if (!view.is_held()) return escaped(view.name) + " is free";
-  std::string text = escaped(view.name) + " is held by " + escaped(view.owner) + " with number " +
-                     std::to_string(view.number) + " since " + utc_with_ms(view.since_ms);
+  std::string text = formatted("{} is held by {} with number {} since {}", escaped(view.name),
+                               escaped(view.owner), view.number, utc_with_ms(view.since_ms));
   if (view.expires_us != 0) {
-    text += ", expires in " + std::to_string(view.remaining_ms(now_us)) + " ms";
+    text += formatted(", expires in {} ms", view.remaining_ms(now_us));
   }
-  if (view.waiting != 0) text += ", " + std::to_string(view.waiting) + " waiting";
+  if (view.waiting != 0) text += formatted(", {} waiting", view.waiting);
   return view.text.empty() ? text : text + ": " + escaped(view.text);
 }
 
@@ -115,8 +116,8 @@ Response described(Verdict verdict, const Outcome& outcome, bool as_json,
 /// the fencing number.
 Response held(const Outcome& outcome, bool as_json, Verdict if_refused, const char* preface) {
   if (outcome.verdict == lock::Verdict::kQueueFull) {
-    return nothing_done(Verdict::kLockQueueFull, "the queue of this lock is full (limit: " +
-                                                     std::to_string(lock::kQueueMax) + ")");
+    return nothing_done(Verdict::kLockQueueFull,
+                        formatted("the queue of this lock is full (limit: {})", lock::kQueueMax));
   }
   if (outcome.verdict != lock::Verdict::kDone)
     return described(if_refused, outcome, as_json, preface);

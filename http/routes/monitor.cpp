@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "http/exchange.h"
 #include "http/openapi.h"
 #include "http/routes/parameters.h"
@@ -22,8 +23,8 @@ void answer_probe(const Exchange& exchange, const auto& check) {
 }
 
 std::string line_of(const Check& check) {
-  return check.fault.empty() ? "ok " + std::string(check.name) + "\n"
-                             : "no " + std::string(check.name) + ": " + check.fault + "\n";
+  return check.fault.empty() ? formatted("ok {}\n", check.name)
+                             : formatted("no {}: {}\n", check.name, check.fault);
 }
 
 /// Lists all checks if requested, otherwise only the failed ones.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/utf8.h"
 #include "http/answers.h"
 #include "http/routes/json_fields.h"
@@ -83,12 +84,13 @@ void Parameters::check_unread(const Request& request, std::string_view body,
   for (const std::string& field : fields_of(body)) {
     if (const auto found = find_mention(field, signature.names)) {
       const char* separator = request.target == request.path() ? "?" : "&";
-      return fail(std::string(*found) +
-                  " belongs in the query, not in the body: remove that field, and add " +
-                  separator + std::string(*found) + "=VALUE to the URL" + kOrRename);
+      return fail(
+          formatted("{} belongs in the query, not in the body: remove that field, and add "
+                    "{}{}=VALUE to the URL{}",
+                    *found, separator, *found, kOrRename));
     }
     if (const auto header = find_mention(field, signature.headers)) {
-      return fail(std::string(*header) + " belongs in a header, not in the body" + kOrRename);
+      return fail(formatted("{} belongs in a header, not in the body{}", *header, kOrRename));
     }
   }
 }
@@ -142,15 +144,15 @@ void Parameters::add(std::string_view name, std::string value, const Signature& 
 void Parameters::add_unknown(std::string_view name, std::string_view field,
                              const Signature& signature) {
   if (const auto meant = find_mention(field, signature.names)) {
-    fail("unknown parameter " + shown(name) + ": write " + std::string(*meant) +
-         " exactly so, as a parameter of its own");
+    fail(formatted("unknown parameter {}: write {} exactly so, as a parameter of its own",
+                   shown(name), *meant));
   } else if (const auto other = find_mention(field, signature.related)) {
-    fail("remove the parameter " + std::string(*other) + ": " + what_it_takes(signature));
+    fail(formatted("remove the parameter {}: {}", *other, what_it_takes(signature)));
   } else if (const auto header = find_mention(field, signature.headers)) {
     fail(std::string(*header) + " belongs in a header, not in the query");
   } else if (signature.is_strict) {
-    fail("unknown parameter " + shown(name) + ": " + what_it_takes(signature) +
-         ". Correct or remove it");
+    fail(formatted("unknown parameter {}: {}. Correct or remove it", shown(name),
+                   what_it_takes(signature)));
   }
 }
 
@@ -165,16 +167,14 @@ std::optional<std::uint64_t> Parameters::number(std::string_view name, std::uint
   if (found == decoded_.end()) return std::nullopt;
   const std::optional<std::uint64_t> value = whole_number(found->value);
   if (value && *value >= least && *value <= most) return value;
-  fail(std::string(name) + " must be a whole number from " + std::to_string(least) + " to " +
-       std::to_string(most));
+  fail(formatted("{} must be a whole number from {} to {}", name, least, most));
   return std::nullopt;
 }
 
 std::string Parameters::short_text(std::string_view name, std::size_t bytes_max) {
   std::string value = text(name).value_or("");
   if (value.size() <= bytes_max) return value;
-  fail(std::string(name) + " is too long: " + std::to_string(value.size()) +
-       " bytes (limit: " + std::to_string(bytes_max) + ")");
+  fail(formatted("{} is too long: {} bytes (limit: {})", name, value.size(), bytes_max));
   return "";
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "http/answers.h"
 #include "http/routes/json_fields.h"
 #include "http/routes/series_responses.h"
@@ -74,8 +75,8 @@ class Fields {
   std::string unknown(std::string_view name) const {
     std::string list;
     for (const std::string_view each : names_) list.append(list.empty() ? "" : ", ").append(each);
-    return "unknown field '" + escaped(name.substr(0, kShownFieldBytes)) + "': the fields are " +
-           list;
+    return formatted("unknown field '{}': the fields are {}",
+                     escaped(name.substr(0, kShownFieldBytes)), list);
   }
 
   void fail(std::string message) {

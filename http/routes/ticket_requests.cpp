@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "http/answers.h"
 #include "http/parser/text.h"
@@ -57,8 +58,8 @@ ticketd::Status read_idempotency_key(const Request& request, std::string& key) {
     key.append(request.idempotency_key);
   }
   if (ticket::is_key(key)) return {};
-  return Error{"Idempotency-Key must be 1 to " + std::to_string(ticket::kMaxKeyBytes) +
-               " visible ASCII characters"};
+  return Error{
+      formatted("Idempotency-Key must be 1 to {} visible ASCII characters", ticket::kMaxKeyBytes)};
 }
 
 /// Reads a parameter with two valid values. Returns false if it is missing or `usual`, and true if
@@ -87,8 +88,8 @@ Result<std::uint64_t> number_in(std::string_view body) {
     return *given;
   }
   const bool digits = body.find_first_not_of("0123456789") == std::string_view::npos;
-  return Error{std::string("the body is ") + (digits ? "too large" : "not a number") +
-               ": it must be a whole number from 0 to 18446744073709551615"};
+  return Error{formatted("the body is {}: it must be a whole number from 0 to 18446744073709551615",
+                         digits ? "too large" : "not a number")};
 }
 
 [[gnu::noinline]] void read_take(Parameters& given, ticket::Request& take, Shape& shape) {
@@ -112,12 +113,11 @@ std::vector<std::string> keys_in(Parameters& given) {
     }
   }
   if (keys.size() > ticket::kMaxLookupNames) {
-    given.fail("too many keys: " + std::to_string(keys.size()) +
-               " (limit: " + std::to_string(ticket::kMaxLookupNames) + ")");
+    given.fail(formatted("too many keys: {} (limit: {})", keys.size(), ticket::kMaxLookupNames));
   }
   if (bytes > ticket::kMaxLookupBytes) {
-    given.fail("the keys are too long: " + std::to_string(bytes) +
-               " bytes in total (limit: " + std::to_string(ticket::kMaxLookupBytes) + ")");
+    given.fail(formatted("the keys are too long: {} bytes in total (limit: {})", bytes,
+                         ticket::kMaxLookupBytes));
   }
   return keys;
 }

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -114,11 +115,11 @@ std::vector<Address> Cluster::zookeeper_addresses() const {
 }
 
 std::filesystem::path Cluster::data(std::uint32_t number) const {
-  return options_.directory / ("node" + std::to_string(number));
+  return options_.directory / (formatted("node{}", number));
 }
 
 std::filesystem::path Cluster::log(std::uint32_t number) const {
-  return options_.directory / ("node" + std::to_string(number) + ".log");
+  return options_.directory / (formatted("node{}.log", number));
 }
 
 Status Cluster::make_security() {
@@ -142,7 +143,8 @@ Status Cluster::make_access() {
   for (const std::string& permission : options_.permissions) out << " " << permission;
   out << "\n";
   out.close();
-  if (!out || digest.empty()) return Error{"cannot create " + file.string() + ": " + made->output};
+  if (!out || digest.empty())
+    return Error{formatted("cannot create {}: {}", file.string(), made->output)};
   options_.options.insert(options_.options.end(), {"--access", file.string()});
   return {};
 }
@@ -169,8 +171,8 @@ Status Cluster::bootstrap(Duration timeout) {
     Status done = number == 1 ? run(1, options_.first_start) : join(number, 1);
     if (!done.ok()) return done;
     if (Status became = wait_voters(number, deadline); !became.ok()) {
-      return Error{"node " + std::to_string(number) + " did not become a voter: " +
-                   became.error().message + "; see " + log(number).string()};
+      return Error{formatted("node {} did not become a voter: {}; see {}", number,
+                             became.error().message, log(number).string())};
     }
   }
   return wait_all_voters(timeout);
@@ -267,7 +269,7 @@ Status Cluster::run(std::uint32_t number, std::vector<std::string> arguments,
 Status Cluster::make_shim(std::uint32_t number) {
   std::unique_ptr<NodeShim>& node_shim = node(number).shim;
   if (node_shim) return {};
-  const std::string name = "node" + std::to_string(number) + ".shim";
+  const std::string name = formatted("node{}.shim", number);
   auto made = NodeShim::create(options_.shim, options_.directory / name, data(number));
   if (!made.ok()) return made.error();
   node_shim = std::move(*made);
@@ -385,7 +387,7 @@ std::string Cluster::membership_error(std::uint32_t count) {
     if (answer->leads && (!leader || answer->term > leader->term)) leader = std::move(answer);
   }
   if (processes.size() != count) {
-    return std::to_string(processes.size()) + " of " + std::to_string(count) + " nodes answer";
+    return formatted("{} of {} nodes answer", processes.size(), count);
   }
   return leader ? difference(leader->members, processes) : "there is no leader";
 }
@@ -398,9 +400,8 @@ Status Cluster::wait_converged(Duration timeout) {
     bool same = true;
     for (std::uint32_t number = 1; number <= size(); ++number) {
       const auto answer = status(number);
-      seen += "node " + std::to_string(number) + ": ";
-      seen += answer ? std::to_string(answer->applied_index) + " " + answer->digest + "; "
-                     : "no answer; ";
+      seen += formatted("node {}: ", number);
+      seen += answer ? formatted("{} {}; ", answer->applied_index, answer->digest) : "no answer; ";
       if (!first) first = answer;
       same = same && answer && answer->applied_index == first->applied_index &&
              answer->digest == first->digest;

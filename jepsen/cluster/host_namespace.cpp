@@ -16,6 +16,8 @@
 #include <string_view>
 #include <thread>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen {
 
 namespace {
@@ -88,9 +90,10 @@ Status bring_up(int socket, std::string_view device) {
 Result<Descriptor> open_tun() {
   Descriptor tun(::open(kTunPath, O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (!tun) {
-    return system_error(std::string("cannot open ") + kTunPath +
-                        " (virtual hosts need this device. Run `modprobe tun`. If you are not "
-                        "root, also make the device writable with `chmod 666`)");
+    return system_error(
+        formatted("cannot open {} (virtual hosts need this device. Run `modprobe tun`. If you are "
+                  "not root, also make the device writable with `chmod 666`)",
+                  kTunPath));
   }
   ifreq request = request_for(kDevice);
   request.ifr_flags = IFF_TUN | IFF_NO_PI;
@@ -131,8 +134,8 @@ Result<HostNamespace> make_host(std::uint32_t address) {
 }
 
 std::string address_text(std::uint32_t address) {
-  return std::to_string(address >> 24) + "." + std::to_string(address >> 16 & 255) + "." +
-         std::to_string(address >> 8 & 255) + "." + std::to_string(address & 255);
+  return formatted("{}.{}.{}.{}", address >> 24, address >> 16 & 255, address >> 8 & 255,
+                   address & 255);
 }
 
 }  // namespace ticketd::jepsen

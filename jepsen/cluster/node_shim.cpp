@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "jepsen/cluster/descriptor.h"
 
 namespace ticketd::jepsen {
@@ -61,12 +62,12 @@ Result<std::unique_ptr<NodeShim>> NodeShim::create(std::filesystem::path library
   const std::filesystem::path path = directory / shim::kControlFile;
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
   if (!file || ::ftruncate(file.get(), sizeof(shim::Control)) != 0) {
-    return Error{"cannot create " + path.string() + ": " + std::strerror(errno)};
+    return Error{formatted("cannot create {}: {}", path.string(), std::strerror(errno))};
   }
   void* const mapped =
       ::mmap(nullptr, sizeof(shim::Control), PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0);
   if (mapped == MAP_FAILED) {
-    return Error{"cannot map " + path.string() + ": " + std::strerror(errno)};
+    return Error{formatted("cannot map {}: {}", path.string(), std::strerror(errno))};
   }
   return std::unique_ptr<NodeShim>(new NodeShim(std::move(library), std::move(directory),
                                                 std::move(data),

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen {
 
 namespace {
 
 std::string member_name(const MemberStatus& member) {
-  return "node " + std::to_string(member.id) + " (incarnation " +
-         std::to_string(member.incarnation) + ")";
+  return formatted("node {} (incarnation {})", member.id, member.incarnation);
 }
 
 }  // namespace
@@ -18,10 +19,10 @@ std::string difference(const std::vector<MemberStatus>& members,
                        const std::vector<MemberStatus>& processes) {
   for (const MemberStatus& member : members) {
     if (std::ranges::count(members, member.id, &MemberStatus::id) > 1) {
-      return "node " + std::to_string(member.id) + " is listed more than once";
+      return formatted("node {} is listed more than once", member.id);
     }
     if (std::ranges::count(processes, member.id, &MemberStatus::id) > 1) {
-      return "more than one process runs as node " + std::to_string(member.id);
+      return formatted("more than one process runs as node {}", member.id);
     }
     if (!member.voter) return member_name(member) + " is not a voter";
     const auto runs = [&](const MemberStatus& process) {

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text/format.h"
 #include "jepsen/cluster/descriptor.h"
 #include "jepsen/shim/undo_format.h"
 
@@ -131,7 +132,7 @@ Status undo_content(const fs::path& path, const AtRisk& risk, Random& random, Lo
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
   struct stat status = {};
   if (!file || ::fstat(file.get(), &status) != 0) {
-    return Error{"cannot open " + path.string() + ": " + std::strerror(errno)};
+    return Error{formatted("cannot open {}: {}", path.string(), std::strerror(errno))};
   }
   const auto size = static_cast<std::uint64_t>(status.st_size);
   const std::uint64_t chance = pick_chance(random);
@@ -150,7 +151,7 @@ Status undo_content(const fs::path& path, const AtRisk& risk, Random& random, Lo
                        static_cast<ssize_t>(bytes);
   }
   if (good) return {};
-  return Error{"cannot write " + path.string() + ": " + std::strerror(errno)};
+  return Error{formatted("cannot write {}: {}", path.string(), std::strerror(errno))};
 }
 
 /// Returns 0 if there is no such file.
@@ -242,9 +243,8 @@ void clear_write_hints(const fs::path& data) {
 }  // namespace
 
 std::string describe(const Lost& lost) {
-  return std::to_string(lost.sectors) + " of " + std::to_string(lost.sectors_at_risk) +
-         " sectors, " + std::to_string(lost.sizes) + " sizes, " + std::to_string(lost.names) +
-         " of " + std::to_string(lost.names_at_risk) + " names";
+  return formatted("{} of {} sectors, {} sizes, {} of {} names", lost.sectors, lost.sectors_at_risk,
+                   lost.sizes, lost.names, lost.names_at_risk);
 }
 
 Result<Lost> cut_power(const fs::path& shim, const fs::path& data, Random& random) {

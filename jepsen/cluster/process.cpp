@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -80,8 +81,8 @@ Error system_error(const std::string& what, int error) {
 }  // namespace
 
 std::string describe(const Ending& ending) {
-  return ending.signal != 0 ? "by signal " + std::to_string(ending.signal)
-                            : "with code " + std::to_string(ending.code);
+  return ending.signal != 0 ? formatted("by signal {}", ending.signal)
+                            : formatted("with code {}", ending.code);
 }
 
 Result<Process> Process::start(const Launch& launch) {

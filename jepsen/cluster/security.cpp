@@ -3,6 +3,7 @@
 #include <chrono>
 #include <fstream>
 
+#include "base/text/format.h"
 #include "jepsen/cluster/process.h"
 #include "net/tls/cluster_key.h"
 
@@ -78,7 +79,7 @@ Status Security::set_peer_tls(tls::Mode mode) {
   // Replace the file atomically, so that no node reads an incomplete one.
   std::error_code error;
   std::filesystem::rename(next, now, error);
-  if (error) return Error{"cannot write " + now.string() + ": " + error.message()};
+  if (error) return Error{formatted("cannot write {}: {}", now.string(), error.message())};
   peer_tls_ = mode;
   return {};
 }

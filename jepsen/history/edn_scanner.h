@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen {
 
 /// Thrown by Scanner, and caught by the parser that uses it.
@@ -21,7 +23,7 @@ class Scanner {
   explicit Scanner(std::string_view line) : line_(line) {}
 
   [[noreturn]] void fail(std::string what) const {
-    throw Malformed{"byte " + std::to_string(at_ + 1) + ": " + std::move(what)};
+    throw Malformed{formatted("byte {}: {}", at_ + 1, std::move(what))};
   }
 
   /// Returns the next byte that is neither white space nor a comma, or 0 at the end.
@@ -63,7 +65,7 @@ class Scanner {
       }
     }
     if (at_ < line_.size() && line_[at_] == 'N') ++at_;
-    if (value > max) fail("the number is above " + std::to_string(max));
+    if (value > max) fail(formatted("the number is above {}", max));
     return value;
   }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/text/format.h"
 #include "jepsen/history/edn_scanner.h"
 #include "jepsen/history/event.h"
 
@@ -69,7 +70,7 @@ void parse_rest(Scanner& in, Fields& fields, std::string& key_text) {
       once(in, fields.has_last, key);
       parse_last(in, fields);
     } else {
-      in.fail("unknown key :" + std::string(key) + " in a value");
+      in.fail(formatted("unknown key :{} in a value", key));
     }
   }
 }
@@ -115,7 +116,7 @@ void parse_field(Scanner& in, Fields& fields, std::array<std::string, 4>& unesca
     event.error = in.text(unescaped[2]);
     if (event.error.empty()) in.fail("the error is empty");
   } else {
-    in.fail("unknown key :" + std::string(key) + " in an event");
+    in.fail(formatted("unknown key :{} in an event", key));
   }
 }
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <limits>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -116,19 +116,13 @@ std::optional<std::string> slow_recovery(const std::vector<FaultWindow>& windows
   const auto allowed_ms = static_cast<double>((kElectionTimeouts * election_timeout).count());
   if (p99_ms <= allowed_ms) return std::nullopt;
   const FaultWindow& worst = *slowest(windows);
-  char text[200];
-  if (std::isinf(p99_ms)) {
-    std::snprintf(text, sizeof text, "service never recovered");
-  } else {
-    std::snprintf(text, sizeof text, "service took %.0f ms to recover (p99 of %zu faults)", p99_ms,
-                  recoveries.size());
-  }
-  std::string result = text;
-  std::snprintf(text, sizeof text,
-                "; the limit is %.0f ms (two election timeouts); slowest: ", allowed_ms);
-  result += text + worst.fault + " of " + worst.what + " at ";
-  std::snprintf(text, sizeof text, "%.3f s", static_cast<double>(worst.begin_ns) / 1e9);
-  return result + text;
+  const std::string finding =
+      std::isinf(p99_ms) ? "service never recovered"
+                         : formatted("service took {:.0f} ms to recover (p99 of {} faults)", p99_ms,
+                                     recoveries.size());
+  return formatted(
+      "{}; the limit is {:.0f} ms (two election timeouts); slowest: {} of {} at {:.3f} s", finding,
+      allowed_ms, worst.fault, worst.what, static_cast<double>(worst.begin_ns) / 1e9);
 }
 
 }  // namespace ticketd::jepsen

@@ -1,30 +1,28 @@
 #include "jepsen/history/history.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
 namespace {
 
 std::string seconds(std::int64_t ns) {
-  char text[40];
-  std::snprintf(text, sizeof text, "%lld.%09lld", static_cast<long long>(ns / 1'000'000'000),
-                static_cast<long long>(ns % 1'000'000'000));
-  return text;
+  return formatted("{}.{:09}", ns / 1'000'000'000, ns % 1'000'000'000);
 }
 
 std::string outcome_text(const Operation& operation) {
   const bool take = operation.function == Function::kTake;
   if (operation.outcome != Outcome::kOk) {
-    return take ? "requested " + std::to_string(operation.count) : "requested the last number";
+    return take ? formatted("requested {}", operation.count) : "requested the last number";
   }
   if (!take) return "read " + (operation.end == 0 ? "-1" : std::to_string(operation.end - 1));
-  return "took " + std::to_string(operation.begin) +
-         (operation.end == operation.begin + 1 ? "" : "-" + std::to_string(operation.end - 1));
+  return formatted(
+      "took {}{}", operation.begin,
+      operation.end == operation.begin + 1 ? "" : "-" + std::to_string(operation.end - 1));
 }
 
 }  // namespace
@@ -35,26 +33,24 @@ History::History() {
 }
 
 std::string describe(const History& history, const Operation& operation) {
-  std::string text = "process " + std::to_string(operation.process) + " " +
-                     outcome_text(operation) + " of \"" +
-                     std::string(history.sequences.text(operation.sequence)) + "\" ";
-  if (operation.key != 0) text += "with key " + std::string(history.keys.text(operation.key)) + " ";
-  if (operation.pipeline != 0) text += "in pipeline " + std::to_string(operation.pipeline) + " ";
+  std::string text = formatted("process {} {} of \"{}\" ", operation.process,
+                               outcome_text(operation), history.sequences.text(operation.sequence));
+  if (operation.key != 0) text += formatted("with key {} ", history.keys.text(operation.key));
+  if (operation.pipeline != 0) text += formatted("in pipeline {} ", operation.pipeline);
   if (operation.outcome == Outcome::kUnknown) {
-    text += "at " + seconds(operation.invoked_ns) + " s, outcome unknown";
+    text += formatted("at {} s, outcome unknown", seconds(operation.invoked_ns));
   } else {
     text +=
-        "from " + seconds(operation.invoked_ns) + " to " + seconds(operation.returned_ns) + " s";
+        formatted("from {} to {} s", seconds(operation.invoked_ns), seconds(operation.returned_ns));
     if (operation.outcome == Outcome::kFail) text += ", which failed";
   }
-  if (operation.line != 0) text += " (line " + std::to_string(operation.line) + ")";
+  if (operation.line != 0) text += formatted(" (line {})", operation.line);
   return text;
 }
 
 Status HistoryBuilder::add(const Event& event) {
   if (event.time_ns < latest_ns_) {
-    return Error{"time goes backwards from " + std::to_string(latest_ns_) + " to " +
-                 std::to_string(event.time_ns)};
+    return Error{formatted("time goes backwards from {} to {}", latest_ns_, event.time_ns)};
   }
   ++lines_;
   if (event.process == kNemesis) {
@@ -71,16 +67,16 @@ Status HistoryBuilder::add(const Event& event) {
 Status HistoryBuilder::invoke(const Event& event) {
   if (event.process >= current_.size()) {
     if (event.process >= kProcessesMax) {
-      return Error{"process numbers must be below " + std::to_string(kProcessesMax)};
+      return Error{formatted("process numbers must be below {}", kProcessesMax)};
     }
     current_.resize(std::max<std::size_t>(event.process + 1, current_.size() * 2));
   }
   Current& current = current_[event.process];
   if (current.operation_plus_one != 0) {
     const Operation& last = history_.operations[current.operation_plus_one - 1];
-    return Error{"process " + std::to_string(event.process) +
-                 " starts a new operation before completing its operation on line " +
-                 std::to_string(last.line)};
+    return Error{
+        formatted("process {} starts a new operation before completing its operation on line {}",
+                  event.process, last.line)};
   }
   current.operation_plus_one = history_.operations.size() + 1;
   Operation operation;
@@ -99,8 +95,8 @@ Status HistoryBuilder::invoke(const Event& event) {
 Status HistoryBuilder::complete(const Event& event) {
   if (event.process >= current_.size() || current_[event.process].operation_plus_one == 0 ||
       current_[event.process].unknown) {
-    return Error{"process " + std::to_string(event.process) +
-                 " completes an operation that it did not start"};
+    return Error{
+        formatted("process {} completes an operation that it did not start", event.process)};
   }
   Current& current = current_[event.process];
   Operation& operation = history_.operations[current.operation_plus_one - 1];
@@ -108,9 +104,8 @@ Status HistoryBuilder::complete(const Event& event) {
       operation.pipeline != event.pipeline ||
       history_.sequences.text(operation.sequence) != event.value ||
       history_.keys.text(operation.key) != event.key) {
-    return Error{"process " + std::to_string(event.process) +
-                 " completes a different operation than the one on line " +
-                 std::to_string(operation.line)};
+    return Error{formatted("process {} completes a different operation than the one on line {}",
+                           event.process, operation.line)};
   }
   operation.node = static_cast<std::uint16_t>(event.node);
   operation.error = history_.errors.intern(event.error);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -58,7 +59,7 @@ class LineFeeder {
   }
 
   Error at_line(const std::string& what) const {
-    return Error{name_ + ":" + std::to_string(lines_) + ": " + what};
+    return Error{formatted("{}:{}: {}", name_, lines_, what)};
   }
 
   std::string name_;

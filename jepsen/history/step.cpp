@@ -1,10 +1,10 @@
 #include "jepsen/history/step.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <iterator>
 #include <limits>
 
+#include "base/text/format.h"
 #include "jepsen/history/edn_scanner.h"
 #include "jepsen/history/edn_writer.h"
 #include "jepsen/history/history.h"
@@ -130,8 +130,7 @@ void parse_step_field(Scanner& in, std::string_view key, Step& step) {
     step.error = in.text(unescaped);
   } else {
     const auto* const found = std::ranges::find(kNumberFields, key, &NumberField::name);
-    if (found == std::end(kNumberFields))
-      in.fail("unknown key :" + std::string(key) + " in a step");
+    if (found == std::end(kNumberFields)) in.fail(formatted("unknown key :{} in a step", key));
     step.*found->value = static_cast<std::int64_t>(in.number(kFieldMax));
   }
 }
@@ -192,24 +191,22 @@ Result<Step> parse_step(std::string_view line) {
 
 std::string describe(const Step& step) {
   const auto seconds = [](std::int64_t ns) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.9f", static_cast<double>(ns) / 1e9);
-    return std::string(text);
+    return formatted("{:.9f}", static_cast<double>(ns) / 1e9);
   };
-  std::string text = "process " + std::to_string(step.process) + ": " +
-                     std::string(kStepFunctions[static_cast<std::size_t>(step.function)]);
+  std::string text = formatted("process {}: {}", step.process,
+                               kStepFunctions[static_cast<std::size_t>(step.function)]);
   if (!step.path.empty()) text += " \"" + step.path + "\"";
   for (const NumberField& number : kNumberFields) {
     const std::int64_t value = step.*number.value;
     if (value == kMissing || number.value == &Step::time_ns || number.value == &Step::until_ns) {
       continue;
     }
-    text += " " + std::string(number.name) + " " + std::to_string(value);
+    text += formatted(" {} {}", number.name, value);
   }
   if (!step.error.empty()) text += " (" + step.error + ")";
-  text += is_request(step.function) ? " from " + seconds(step.invoked_ns) + " to " : " at ";
+  text += is_request(step.function) ? formatted(" from {} to ", seconds(step.invoked_ns)) : " at ";
   text += step.time_ns == kNever ? "the end" : seconds(step.time_ns) + " s";
-  return text + " (line " + std::to_string(step.line) + ")";
+  return formatted("{} (line {})", text, step.line);
 }
 
 }  // namespace ticketd::jepsen

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/history/event.h"
 
 namespace ticketd::jepsen {
@@ -76,13 +77,12 @@ Result<StepHistory> read_steps(std::istream& in, const std::string& name,
                                const HistoryFormat& format) {
   std::string line;
   if (!std::getline(in, line) || line != format.title)
-    return Error{name + ":1: not a history of " + std::string(format.service) + " clients"};
+    return Error{formatted("{}:1: not a history of {} clients", name, format.service)};
   StepHistoryBuilder builder;
   for (std::uint64_t number = 2; std::getline(in, line); ++number) {
     const Status added =
         in.eof() ? Error{"the last line is incomplete; the file was truncated"} : builder.add(line);
-    if (!added.ok())
-      return Error{name + ":" + std::to_string(number) + ": " + added.error().message};
+    if (!added.ok()) return Error{formatted("{}:{}: {}", name, number, added.error().message)};
   }
   return builder.finish();
 }
@@ -118,7 +118,7 @@ std::string describe(const StepHistory& history, const std::vector<Finding>& fin
     }
   }
   if (findings.size() > kShownMax) {
-    text += "- ... and " + std::to_string(findings.size() - kShownMax) + " more findings\n";
+    text += formatted("- ... and {} more findings\n", findings.size() - kShownMax);
   }
   return text;
 }

@@ -2,8 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <cstdio>
 #include <string>
+
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -28,10 +29,7 @@ inline std::string quantity(std::uint64_t number, const std::string& noun) {
 inline std::string describe_outcomes(std::uint64_t all, std::uint64_t failed,
                                      std::uint64_t unknown) {
   const double share = all == 0 ? 0 : static_cast<double>(unknown) / static_cast<double>(all);
-  char percent[32];
-  std::snprintf(percent, sizeof percent, "%.2f", 100 * share);
-  return std::to_string(failed) + " failed, " + std::to_string(unknown) + " unknown (" + percent +
-         " %)";
+  return formatted("{} failed, {} unknown ({:.2f} %)", failed, unknown, 100 * share);
 }
 
 }  // namespace ticketd::jepsen

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "base/text/format.h"
 #include "jepsen/history/fault_times.h"
 #include "jepsen/run_result.h"
 
@@ -202,11 +203,13 @@ Verdict check(const StepHistory& history) {
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
-  return std::to_string(verdict.requests) + " lock requests: " + std::to_string(verdict.failed) +
-         " failed, " + std::to_string(verdict.unknown) + " unknown; locks changed hands " +
-         std::to_string(verdict.handovers) + " times; " + std::to_string(verdict.rejected) +
-         " writes with an old number were rejected\nthe locks: " +
-         name_of(rating_of(verdict.findings)) + "\n" + describe(history, verdict.findings);
+  return formatted(
+      "{} lock requests: {} failed, {} unknown; locks changed hands {} times; {} writes with an "
+      "old number were rejected\n"
+      "the locks: {}\n"
+      "{}",
+      verdict.requests, verdict.failed, verdict.unknown, verdict.handovers, verdict.rejected,
+      name_of(rating_of(verdict.findings)), describe(history, verdict.findings));
 }
 
 }  // namespace ticketd::jepsen::lock

@@ -1,5 +1,6 @@
 #include "jepsen/lock/plugin.h"
 
+#include "base/text/format.h"
 #include "jepsen/lock/check.h"
 #include "jepsen/lock/workload.h"
 
@@ -29,8 +30,8 @@ class LockPlugin : public Plugin {
     const Verdict verdict = check(*history);
     result.summary += describe(*history, verdict);
     result.rate(kSubject, *history, verdict.findings,
-                quantity(verdict.requests, "request") + ", " +
-                    quantity(verdict.handovers, "change") + " of holder");
+                formatted("{}, {} of holder", quantity(verdict.requests, "request"),
+                          quantity(verdict.handovers, "change")));
     return {};
   }
 };

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen::lock {
 
@@ -24,10 +25,9 @@ bool read_number(std::string_view body, Step& step) {
 HttpCall http_request(const Step& step, std::chrono::milliseconds wait) {
   const bool takes = step.function == StepFunction::kTake,
              renews = step.function == StepFunction::kRenew;
-  std::string target = "/lock/" + step.path + "?owner=client-" + std::to_string(step.process);
-  target +=
-      takes ? "&wait_ms=" + std::to_string(wait.count()) : "&number=" + std::to_string(step.number);
-  if (takes || renews) target += "&ttl_ms=" + std::to_string(kTtl.count());
+  std::string target = formatted("/lock/{}?owner=client-{}", step.path, step.process);
+  target += takes ? formatted("&wait_ms={}", wait.count()) : formatted("&number={}", step.number);
+  if (takes || renews) target += formatted("&ttl_ms={}", kTtl.count());
   return {.method = takes ? "POST" : renews ? "PUT" : "DELETE", .target = target};
 }
 
@@ -38,14 +38,14 @@ Status interpret(const client::HttpAnswer& answer, Step& step) {
     return {};
   }
   step.type = EventType::kFail;
-  step.error = std::to_string(status) + " " + std::string(answer.body);
+  step.error = formatted("{} {}", status, answer.body);
   if (status == 409) {
     step.error = kRefused;
   } else if (status != 408 && status != 503 && status != 507) {
     step.type = EventType::kInfo;
     if (status == 504) return {};
-    return Error{"status " + std::to_string(status) + " with the body " +
-                 check_detail::quoted(answer.body)};
+    return Error{
+        formatted("status {} with the body {}", status, check_detail::quoted(answer.body))};
   }
   return {};
 }

@@ -3,6 +3,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/blocking_client.h"
 #include "jepsen/lock/protocol.h"
 
@@ -194,7 +195,7 @@ std::vector<std::string> Workload::finish(std::chrono::milliseconds timeout) {
   }
   abandon();
   std::vector<std::string> failures;
-  if (left > 0) failures.push_back(std::to_string(left) + " lock clients did not finish in time");
+  if (left > 0) failures.push_back(formatted("{} lock clients did not finish in time", left));
   for (const std::string& answer : malformed_) {
     failures.push_back("ticketd never gives this answer: " + answer);
   }

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <numeric>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen {
 
 Nodes all_nodes(const FaultContext& context) {
@@ -39,8 +41,8 @@ bool all_running(FaultContext& context) {
 
 bool stop_cleanly(FaultContext& context, std::uint32_t node) {
   if (context.cluster.stop(node) == Ending{}) return true;
-  context.failures.push_back("node " + std::to_string(node) + " did not exit cleanly; see " +
-                             context.cluster.log(node).string());
+  context.failures.push_back(
+      formatted("node {} did not exit cleanly; see {}", node, context.cluster.log(node).string()));
   return false;
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/text/format.h"
 #include "jepsen/blocking_client.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
@@ -73,11 +74,12 @@ std::size_t choose_page(const fs::path& path, std::string_view file, Random& ran
 /// Damages the file in a random way, and says how. A lost write brings back a page of `earlier`.
 std::string damage_file(const fs::path& path, std::string earlier, Random& random) {
   const std::string file = file_text(path);
-  if (file.empty()) return "no damage, because " + path.filename().string() + " is gone or empty";
+  if (file.empty())
+    return formatted("no damage, because {} is gone or empty", path.filename().string());
   const auto overwrite = [&](const std::string& kind, std::size_t at, const std::string& bytes) {
     std::fstream out(path, std::ios::in | std::ios::out | std::ios::binary);
     out.seekp(static_cast<std::streamoff>(at)) << bytes.substr(0, file.size() - at);
-    return kind + " at byte " + std::to_string(at) + " of " + path.filename().string();
+    return formatted("{} at byte {} of {}", kind, at, path.filename().string());
   };
   std::size_t page = choose_page(path, file, random);
   const std::size_t byte = page + random.below(std::min(kPageBytes, file.size() - page));
@@ -104,7 +106,7 @@ std::string damage_file(const fs::path& path, std::string earlier, Random& rando
     default:
       std::error_code gone;
       fs::resize_file(path, byte, gone);  // reads fail even through a mapping
-      return "truncation at byte " + std::to_string(byte) + " of " + path.filename().string();
+      return formatted("truncation at byte {} of {}", byte, path.filename().string());
   }
 }
 
@@ -126,8 +128,8 @@ std::string read_new_lines(FaultContext& context, std::uint32_t node) {
   std::string log = file_text(context.cluster.log(node), context.log_read[node]);
   context.log_read[node] += log.size();
   if (!context.damaged.contains(node) && (log.contains(kRestarted) || log.contains(kRepairing))) {
-    context.failures.push_back(node_names({node}) + " is intact, but tried to repair itself; see " +
-                               context.cluster.log(node).string());
+    context.failures.push_back(formatted("{} is intact, but tried to repair itself; see {}",
+                                         node_names({node}), context.cluster.log(node).string()));
   }
   return log;
 }
@@ -224,7 +226,7 @@ std::string disturb_repair(FaultContext& context) {
   const std::uint32_t node = bad.front(), witness = all_except(context, bad).front();
   const std::string name = node_names({node});
   const auto old = cluster.status(node);
-  if (!old) return "skipped: " + name + " does not answer";
+  if (!old) return formatted("skipped: {} does not answer", name);
   allow_repair(context, node);
   if (!stop_cleanly(context, node)) return name + ", which did not exit cleanly";
   fs::resize_file(cluster.data(node) / "data.mdb", 2 * kPageBytes);
@@ -237,8 +239,9 @@ std::string disturb_repair(FaultContext& context) {
   for (const std::uint32_t other : bad) {
     if (other != node) cluster.pause(other);
   }
-  return node_names(bad) + ": " + begin_trouble(context, node, promoted) + " at the " +
-         (promoted ? "promotion" : "readmission") + " of " + name;
+  return formatted("{}: {} at the {} of {}", node_names(bad),
+                   begin_trouble(context, node, promoted), promoted ? "promotion" : "readmission",
+                   name);
 }
 
 std::string damage_node(FaultContext& context, bool stopped) {
@@ -295,7 +298,8 @@ Status check_repairs(FaultContext& context, std::vector<std::string>& failures) 
     const std::uint32_t node = damaged.first;
     const bool worn_out = damaged.second;
     const auto fail = [&](const char* what) {
-      failures.push_back(node_names({node}) + " " + what + "; see " + cluster.log(node).string());
+      failures.push_back(
+          formatted("{} {}; see {}", node_names({node}), what, cluster.log(node).string()));
     };
     if (!wait_verified(context, node)) fail("did not verify its data");
     const std::string log = read_new_lines(context, node);

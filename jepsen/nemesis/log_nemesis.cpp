@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
 
@@ -25,7 +26,7 @@ Result<Descriptor> make_full_pipe(const std::filesystem::path& path) {
   if (::mkfifo(path.c_str(), 0600) == 0) {
     both = Descriptor(::open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   }
-  if (!both) return Error{"cannot create " + path.string() + ": " + std::strerror(errno)};
+  if (!both) return Error{formatted("cannot create {}: {}", path.string(), std::strerror(errno))};
   while (::write(both.get(), "\n", 1) == 1) {
   }
   return both;
@@ -48,7 +49,7 @@ std::string stall_log(FaultContext& context) {
 Status check_stalled_logs(FaultContext& context, std::vector<std::string>& failures) {
   Cluster& cluster = context.cluster;
   for (const auto& [node, pipe] : std::exchange(context.stalled_logs, {})) {
-    const std::string who = "node " + std::to_string(node);
+    const std::string who = formatted("node {}", node);
     if (!cluster.wait_responsive(node)) {
       failures.push_back(who + " does not serve requests while its logging is blocked");
     } else if (cluster.stop(node) != Ending{}) {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <thread>
 
+#include "base/text/format.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
 
@@ -46,7 +47,7 @@ std::string power_cut(FaultContext& context) {
     // If the start fails, heal() tries again and reports the error.
     if (!context.cluster.start(node).ok()) return text + "; a node failed to restart";
   }
-  return text + "; " + node_names(last) + " restarts last";
+  return formatted("{}; {} restarts last", text, node_names(last));
 }
 
 std::string disk_full(FaultContext& context) {
@@ -64,7 +65,7 @@ std::string fail_disk(FaultContext& context, std::uint32_t node, shim::Operation
   const std::uint64_t passes = context.random.below(kPassesMax);
   context.failing[node] = node_shim.failed();
   node_shim.fail(operations, EIO, passes, failures);
-  return node_names(Nodes{node}) + " after " + std::to_string(passes) + " calls";
+  return formatted("{} after {} calls", node_names(Nodes{node}), passes);
 }
 
 std::string io_error(FaultContext& context) {
@@ -93,7 +94,7 @@ std::string slow_disk(FaultContext& context) {
   const Nodes nodes = random_nodes(context);
   const milliseconds delay(context.random.between(1, 200));
   for (const std::uint32_t node : nodes) context.cluster.shim(node)->slow_syncs(delay);
-  return node_names(nodes) + ", " + std::to_string(delay.count()) + " ms";
+  return formatted("{}, {} ms", node_names(nodes), delay.count());
 }
 
 std::string hung_disk(FaultContext& context) {
@@ -130,7 +131,7 @@ std::string clock_strobe(FaultContext& context) {
     context.cluster.shim(node)->strobe(random_offset(context.random, std::chrono::seconds(60)),
                                        period);
   }
-  return node_names(nodes) + ", every " + std::to_string(period.count()) + " ms";
+  return formatted("{}, every {} ms", node_names(nodes), period.count());
 }
 
 std::string clock_drift(FaultContext& context) {
@@ -139,8 +140,7 @@ std::string clock_drift(FaultContext& context) {
   for (const std::uint32_t node : nodes) {
     const std::uint64_t percent = context.random.between(50, 200);
     context.cluster.shim(node)->drift(static_cast<std::int64_t>(percent) * 10'000);
-    text += (text.empty() ? "" : ", ") + node_names(Nodes{node}) + " at " +
-            std::to_string(percent) + " %";
+    text += formatted("{}{} at {} %", text.empty() ? "" : ", ", node_names(Nodes{node}), percent);
   }
   return text;
 }
@@ -194,8 +194,7 @@ Status recover_failing(FaultContext& context, std::vector<std::string>& failures
       continue;
     }
     if (!wait_until(kExitTimeout, [&] { return !cluster.running(node); })) {
-      failures.push_back("node " + std::to_string(node) +
-                         " keeps running although its disk failed");
+      failures.push_back(formatted("node {} keeps running although its disk failed", node));
     }
     if (cluster.running(node) || cluster.ending(node) != Cluster::kDiskFailed) continue;
     if (const auto lost = node_shim.cut_power(context.random); !lost.ok()) return lost.error();

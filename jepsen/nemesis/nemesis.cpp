@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
 
@@ -68,7 +69,7 @@ std::string partition_bridge(FaultContext& context) {
   const auto half = others.begin() + static_cast<std::ptrdiff_t>(others.size() / 2);
   const Nodes left(others.begin(), half), right(half, others.end());
   separate(context, left, right);
-  return node_names(left) + " | " + node_names(right) + ", bridge " + node_names({bridge});
+  return formatted("{} | {}, bridge {}", node_names(left), node_names(right), node_names({bridge}));
 }
 
 /// Each node reaches a majority, but no two nodes reach the same majority (with five or more
@@ -113,8 +114,8 @@ std::string partition_flapping(FaultContext& context) {
       context.network->links().set_faults(b, a, faults);
     }
   }
-  return node_names(some) + " | all others, every " +
-         std::to_string(faults.flapping / milliseconds(1)) + " ms";
+  return formatted("{} | all others, every {} ms", node_names(some),
+                   faults.flapping / milliseconds(1));
 }
 
 // --- Bad links, including those of clients -------------------------------------------------------
@@ -140,7 +141,7 @@ std::string slow_links(FaultContext& context) {
   faults.delay = milliseconds(context.random.between(5, 100));
   faults.jitter = milliseconds(context.random.between(1, 50));
   set_everywhere(context, faults);
-  return std::to_string(faults.delay / milliseconds(1)) + " ms";
+  return formatted("{} ms", faults.delay / milliseconds(1));
 }
 
 std::string lossy_links(FaultContext& context) {
@@ -149,14 +150,14 @@ std::string lossy_links(FaultContext& context) {
   faults.loss = static_cast<double>(percent) / 100;
   faults.duplication = faults.reordering = 0.05;
   set_everywhere(context, faults);
-  return std::to_string(percent) + " % lost, 5 % duplicated, 5 % reordered";
+  return formatted("{} % lost, 5 % duplicated, 5 % reordered", percent);
 }
 
 std::string narrow_links(FaultContext& context) {
   LinkFaults faults;
   faults.bytes_per_s = context.random.between(20'000, 500'000);
   set_everywhere(context, faults);
-  return std::to_string(faults.bytes_per_s) + " bytes/s";
+  return formatted("{} bytes/s", faults.bytes_per_s);
 }
 
 /// Flips only one bit in a packet, which TCP always detects. TCP's checksum may miss several
@@ -189,8 +190,8 @@ std::string restarts(FaultContext& context) {
     std::this_thread::sleep_for(
         milliseconds(all ? context.random.between(250, 900) : context.random.between(5, 200)));
   }
-  return std::to_string(rounds) + (all ? " restarts of all nodes, " : " restarts of one node, ") +
-         std::to_string(slow.delay / milliseconds(1)) + " ms link delay";
+  return formatted("{} restarts of {}, {} ms link delay", rounds, all ? "all nodes" : "one node",
+                   slow.delay / milliseconds(1));
 }
 
 /// Restarts one node after the other, like an upgrade.
@@ -218,7 +219,7 @@ std::string transfer(FaultContext& context) {
   static_cast<void>(context.cluster.command({"transfer", std::to_string(to.front()), "--peer",
                                              to_string(context.cluster.peer(from.front()))},
                                             milliseconds(2000)));
-  return node_names(from) + " to " + node_names({to.front()});
+  return formatted("{} to {}", node_names(from), node_names({to.front()}));
 }
 
 /// Wipes a node's data, and lets the node join again under the same id with --replace.
@@ -278,8 +279,8 @@ Status rejoin(FaultContext& context, std::uint32_t node) {
 std::string unexpected_exit(FaultContext& context, std::uint32_t node) {
   const Ending ending = context.cluster.ending(node).value_or(Ending{});
   if (ending == Cluster::kKilled) return "";
-  return "node " + std::to_string(node) + " exited by itself, " + describe(ending) + "; see " +
-         context.cluster.log(node).string();
+  return formatted("node {} exited by itself, {}; see {}", node, describe(ending),
+                   context.cluster.log(node).string());
 }
 
 Status rejoin_removed(FaultContext& context) {
@@ -303,8 +304,7 @@ Status replace_deleted(FaultContext& context, std::vector<std::string>& failures
   Cluster& cluster = context.cluster;
   for (const std::uint32_t node : std::exchange(context.deleted, {})) {
     if (!wait_until(kExitTimeout, [&] { return !cluster.running(node); })) {
-      failures.push_back("node " + std::to_string(node) +
-                         " keeps running although its files were deleted");
+      failures.push_back(formatted("node {} keeps running although its files were deleted", node));
     } else if (cluster.ending(node) != Cluster::kDiskFailed) {
       failures.push_back(unexpected_exit(context, node));
     }

@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
 #include "jepsen/ticket/node_client.h"
@@ -154,8 +155,8 @@ std::string leave_behind(FaultContext& context) {
   context.cluster.kill(node);
   const auto last = compact_logs(context, others);
   if (!last) {
-    context.failures.push_back("the other nodes did not compact their logs while node " +
-                               std::to_string(node) + " was away");
+    context.failures.push_back(
+        formatted("the other nodes did not compact their logs while node {} was away", node));
     return node_names({node}) + ", but the others kept the log that it needs";
   }
   context.left_behind[node] = *last;
@@ -180,10 +181,9 @@ void check_left_behind(FaultContext& context, std::vector<std::string>& failures
     }
     if (!installed) {
       failures.push_back(
-          "node " + std::to_string(node) +
-          " did not install a snapshot, although the log entries that it needs were compacted; "
-          "see " +
-          context.cluster.log(node).string());
+          formatted("node {} did not install a snapshot, although the log entries that it needs "
+                    "were compacted; see {}",
+                    node, context.cluster.log(node).string()));
     }
   }
 }

@@ -1,6 +1,7 @@
 #include <cstddef>
 #include <thread>
 
+#include "base/text/format.h"
 #include "jepsen/nemesis/choose.h"
 #include "jepsen/nemesis/nemeses.h"
 #include "jepsen/nemesis/peer_frames.h"
@@ -117,8 +118,7 @@ std::string kill_voter(FaultContext& context) {
     }
     votes += split_vote(context) ? 1U : 0U;
   }
-  return "in " + std::to_string(votes) + " of " + std::to_string(rounds) +
-         " elections, a node was killed after it voted";
+  return formatted("in {} of {} elections, a node was killed after it voted", votes, rounds);
 }
 
 }  // namespace ticketd::jepsen

@@ -1,7 +1,6 @@
 #include "jepsen/report/headline.h"
 
-#include <cstdio>
-
+#include "base/text/format.h"
 #include "jepsen/history/tally.h"
 #include "jepsen/report/report_charts.h"
 
@@ -11,8 +10,9 @@ void rate_sequences(const Verdict& verdict, RunResult& result) {
   result.judgment(kSequencesSubject);
   if (verdict.operations == 0) return;
   const std::uint64_t ok = verdict.operations - verdict.failed - verdict.unknown;
-  result.rate(kSequencesSubject, ok == 0 ? Rating::kUndecided : rating_of(verdict.decision),
-              quantity(verdict.operations, "request") + ", of which " + grouped(ok) + " succeeded");
+  result.rate(
+      kSequencesSubject, ok == 0 ? Rating::kUndecided : rating_of(verdict.decision),
+      formatted("{}, of which {} succeeded", quantity(verdict.operations, "request"), grouped(ok)));
 }
 
 std::vector<Judgment> judgments_of(const Verdict& verdict, const RunFacts& facts) {
@@ -35,12 +35,12 @@ std::string outage_length(const std::optional<Outage>& outage) {
 std::string outage_circumstances(const std::optional<Outage>& outage,
                                  const std::vector<FaultWindow>& windows) {
   if (!outage) return "because no client took numbers from a sequence";
-  char time[64];
-  std::snprintf(time, sizeof time, outage->is_over ? "at %.1f s, " : "from %.1f s to the end, ",
-                static_cast<double>(outage->begin_ns) / 1e9);
+  const double begin_s = static_cast<double>(outage->begin_ns) / 1e9;
+  const std::string time = outage->is_over ? formatted("at {:.1f} s", begin_s)
+                                           : formatted("from {:.1f} s to the end", begin_s);
   const FaultWindow* const window = fault_during(*outage, windows);
-  if (window == nullptr) return time + std::string("while no fault was active");
-  return time + ("during " + window->fault + " (" + without_details(window->what) + ")");
+  if (window == nullptr) return time + ", while no fault was active";
+  return formatted("{}, during {} ({})", time, window->fault, without_details(window->what));
 }
 
 }  // namespace ticketd::jepsen

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <map>
 #include <optional>
 
+#include "base/text/format.h"
 #include "jepsen/nemesis/nemesis.h"
 #include "jepsen/report/report_data.h"
 
@@ -16,27 +16,21 @@ namespace {
 constexpr double kWidth = 1200, kLeft = 150, kRight = 1185, kPlot = kRight - kLeft;
 constexpr const char* kOutcomeClasses[kOutcomes] = {"ok", "failed", "unknown"};
 
-template <class... Arguments>
-std::string format(const char* pattern, Arguments... arguments) {
-  char text[400];
-  std::snprintf(text, sizeof text, pattern, arguments...);
-  return text;
-}
-
 std::string svg(double height, const std::string& name, const std::string& content) {
   return "<div class=\"scroll\">" +
-         format("<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"%s\">", kWidth, height,
-                name.c_str()) +
+         formatted("<svg viewBox=\"0 0 {:.0f} {:.0f}\" role=\"img\" aria-label=\"{}\">", kWidth,
+                   height, name) +
          content + "</svg></div>\n";
 }
 
 std::string text_at(double x, double y, const char* style, std::string_view text) {
-  return format("<text x=\"%.1f\" y=\"%.1f\" class=\"%s\">", x, y, style) + escaped_html(text) +
-         "</text>";
+  return formatted("<text x=\"{:.1f}\" y=\"{:.1f}\" class=\"{}\">", x, y, style) +
+         escaped_html(text) + "</text>";
 }
 
 std::string line(double x1, double y1, double x2, double y2, const char* style) {
-  return format("<path class=\"%s\" d=\"M%.1f %.1fL%.1f %.1f\"/>", style, x1, y1, x2, y2);
+  return formatted("<path class=\"{}\" d=\"M{:.1f} {:.1f}L{:.1f} {:.1f}\"/>", style, x1, y1, x2,
+                   y2);
 }
 
 /// Returns 1, 2 or 5 times a power of ten, so that about `count` steps cover `span`.
@@ -63,7 +57,7 @@ class TimeAxis {
     for (int at = 0; at * step <= span_s_; ++at) {
       const double x = kLeft + kPlot * at * step / span_s_;
       result += line(x, top, x, bottom, "grid");
-      result += text_at(x, bottom + 16, "middle", format("%g s", at * step));
+      result += text_at(x, bottom + 16, "middle", formatted("{:g} s", at * step));
     }
     return result;
   }
@@ -80,10 +74,10 @@ const char* kind_of(const std::string& fault) {
 }
 
 std::string title_of(const FaultWindow& window) {
-  std::string text = window.fault + ": " + window.what + "\nfrom " +
-                     format("%.3f s", static_cast<double>(window.begin_ns) / 1e9);
+  std::string text = formatted("{}: {}\nfrom {}", window.fault, window.what,
+                               formatted("{:.3f} s", static_cast<double>(window.begin_ns) / 1e9));
   if (window.healed_ns != kNever) {
-    text += format(" to %.3f s", static_cast<double>(window.healed_ns) / 1e9);
+    text += formatted(" to {:.3f} s", static_cast<double>(window.healed_ns) / 1e9);
   }
   if (window.recovery_ns) {
     text += *window.recovery_ns == kNever
@@ -99,8 +93,9 @@ std::string window_bar(const FaultWindow& window, const TimeAxis& axis, double t
                        const std::string& style) {
   const double x = axis.x(window.begin_ns);
   const double width = std::max(1.5, axis.x(window.healed_ns) - x);
-  return format("<rect class=\"%s\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\">",
-                style.c_str(), x, top, width, height) +
+  return formatted(
+             "<rect class=\"{}\" x=\"{:.1f}\" y=\"{:.1f}\" width=\"{:.1f}\" height=\"{:.1f}\">",
+             style.c_str(), x, top, width, height) +
          title_of(window) + "</rect>";
 }
 
@@ -127,8 +122,10 @@ std::string outage_row(const std::vector<FaultWindow>& windows, const Outage& lo
                        const TimeAxis& axis, double top) {
   const auto bar = [&](const Outage& outage) {
     const double x = axis.x(outage.begin_ns);
-    return format("<rect class=\"bar outage\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"12\">",
-                  x, top + 4, std::max(0.5, axis.x(outage.end_ns) - x)) +
+    return formatted(
+               "<rect class=\"bar outage\" x=\"{:.1f}\" y=\"{:.1f}\" width=\"{:.1f}\" "
+               "height=\"12\">",
+               x, top + 4, std::max(0.5, axis.x(outage.end_ns) - x)) +
            "<title>" + duration_text(outage.length_ms()) + "</title></rect>";
   };
   std::string result = line(kLeft, top, kRight, top, "grid") +
@@ -156,7 +153,7 @@ std::string answer_of(const Operation& operation) {
   if (operation.outcome == Outcome::kFail) return "failed";
   const std::string last = operation.end == 0 ? "-1" : std::to_string(operation.end - 1);
   if (operation.function == Function::kRead) return "read " + last;
-  return operation.end - operation.begin == 1 ? last : std::to_string(operation.begin) + "-" + last;
+  return operation.end - operation.begin == 1 ? last : formatted("{}-{}", operation.begin, last);
 }
 
 /// The horizontal ranges that the labels of a row cover.
@@ -182,7 +179,7 @@ std::optional<std::pair<double, const char*>> label_of(const Operation& operatio
 
 std::string duration_text(double ms) {
   if (!std::isfinite(ms)) return "never";
-  return ms < 1000 ? format("%.1f ms", ms) : format("%.2f s", ms / 1000);
+  return ms < 1000 ? formatted("{:.1f} ms", ms) : formatted("{:.2f} s", ms / 1000);
 }
 
 std::string fault_chart(const std::vector<FaultWindow>& windows,
@@ -225,17 +222,17 @@ std::string throughput_chart(const History& history, const std::vector<FaultWind
   std::string result = shades(windows, axis, kTop, kBottom) + axis.draw(kTop, kBottom);
   for (double rate = 0; rate <= ceiling; rate += step) {
     result += line(kLeft, y(rate), kRight, y(rate), "grid");
-    result += text_at(kLeft - 8, y(rate) + 4, "end", format("%g/s", rate));
+    result += text_at(kLeft - 8, y(rate) + 4, "end", formatted("{:g}/s", rate));
   }
   for (const std::size_t outcome : {0U, 1U, 2U}) {
     std::string path;
     for (std::size_t bucket = 0; bucket < data.buckets.size(); ++bucket) {
       const auto begin = static_cast<std::int64_t>(bucket) * data.bucket_ns;
       const double height = y(data.per_second(bucket, static_cast<Outcome>(outcome)));
-      path += format(bucket == 0 ? "M%.1f %.1fH%.1f" : "L%.1f %.1fH%.1f", axis.x(begin), height,
-                     axis.x(std::min(span, begin + data.bucket_ns)));
+      path += formatted("{}{:.1f} {:.1f}H{:.1f}", bucket == 0 ? 'M' : 'L', axis.x(begin), height,
+                        axis.x(std::min(span, begin + data.bucket_ns)));
     }
-    result += format("<path class=\"line %s\" d=\"", kOutcomeClasses[outcome]) + path + "\"/>";
+    result += formatted("<path class=\"line {}\" d=\"", kOutcomeClasses[outcome]) + path + "\"/>";
   }
   return svg(kBottom + 24, "Throughput over time", result);
 }
@@ -251,7 +248,7 @@ std::string latency_chart(const History& history, const std::vector<FaultWindow>
     const double y = kBottom - kRow * static_cast<double>(decade * Latencies::kRowsPerDecade);
     result += line(kLeft, y, kRight, y, "grid");
     result += text_at(kLeft - 8, y + 4, "end",
-                      ms < 1000 ? format("%g ms", ms) : format("%g s", ms / 1000));
+                      ms < 1000 ? formatted("{:g} ms", ms) : formatted("{:g} s", ms / 1000));
   }
   result += text_at(kLeft - 8, kUnknown + 4, "end", "outcome unknown");
   const Latencies cells(history);
@@ -267,14 +264,14 @@ std::string latency_chart(const History& history, const std::vector<FaultWindow>
           const double y = row == Latencies::kRows
                                ? kUnknown
                                : kBottom - kRow * (static_cast<double>(row) + 0.5);
-          path += format("M%.0f %.0fh0",
-                         kLeft + kPlot * (static_cast<double>(column) + 0.5) /
-                                     static_cast<double>(Latencies::kColumns),
-                         y);
+          path += formatted("M{:.0f} {:.0f}h0",
+                            kLeft + kPlot * (static_cast<double>(column) + 0.5) /
+                                        static_cast<double>(Latencies::kColumns),
+                            y);
         }
       }
       if (path.empty()) continue;
-      result += format("<path class=\"points %s d%zu\" d=\"", kOutcomeClasses[outcome], density) +
+      result += formatted("<path class=\"points {} d{}\" d=\"", kOutcomeClasses[outcome], density) +
                 path + "\"/>";
     }
   }
@@ -305,11 +302,11 @@ std::string finding_chart(const History& history, const Finding& finding) {
   for (int at = 0; at * step * 1e6 <= span; ++at) {
     const double here = kLeft + kPlot * at * step * 1e6 / span;
     result += line(here, kTop, here, bottom, "grid");
-    result += text_at(here, bottom + 16, "end", format("+%g ms", at * step));
+    result += text_at(here, bottom + 16, "end", formatted("+{:g} ms", at * step));
   }
   for (const auto& [process, row] : rows) {
     result += text_at(kLeft - 8, kTop + kRow * (static_cast<double>(row) + 0.7), "end",
-                      "process " + std::to_string(process));
+                      formatted("process {}", process));
   }
   std::map<std::uint32_t, Labels> taken;
   std::ranges::stable_partition(chosen, [&](std::uint32_t at) {
@@ -320,9 +317,9 @@ std::string finding_chart(const History& history, const Finding& finding) {
     const bool named = std::ranges::find(finding.operations, at) != finding.operations.end();
     const double top = kTop + kRow * static_cast<double>(rows.at(operation.process)) + 3;
     const double begin = x(operation.invoked_ns);
-    result += format(
-        "<rect class=\"bar %s%s\" rx=\"3\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" "
-        "height=\"%.0f\">",
+    result += formatted(
+        "<rect class=\"bar {}{}\" rx=\"3\" x=\"{:.1f}\" y=\"{:.1f}\" width=\"{:.1f}\" "
+        "height=\"{:.0f}\">",
         kOutcomeClasses[static_cast<std::size_t>(operation.outcome)], named ? " named" : " other",
         begin, top, std::max(2.0, x(operation.returned_ns) - begin), kRow - 6);
     result += "<title>" + escaped_html(describe(history, operation)) + "</title></rect>";

@@ -1,10 +1,10 @@
 #include "jepsen/report/report_page.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <fstream>
 #include <vector>
 
+#include "base/text/format.h"
 #include "jepsen/history/fault_window.h"
 #include "jepsen/history/tally.h"
 #include "jepsen/nemesis/nemesis.h"
@@ -22,10 +22,7 @@ constexpr const char* kOutageHeading = "Longest time<br>without an answer";
 
 std::string percent(std::uint64_t part, std::uint64_t all) {
   if (all == 0) return "-";
-  char text[32];
-  std::snprintf(text, sizeof text, "%.2f %%",
-                100 * static_cast<double>(part) / static_cast<double>(all));
-  return text;
+  return formatted("{:.2f} %", 100 * static_cast<double>(part) / static_cast<double>(all));
 }
 
 std::string number_cell(const std::string& text) {
@@ -80,8 +77,8 @@ std::string exceptions(const std::vector<Judgment>& judgments) {
     names += (names.empty() ? "" : ", ") + each.name;
   }
   if (failed.empty() && unchecked.empty()) return "Every promise below held.";
-  return (failed.empty() ? "" : "Did not pass: " + failed + ". ") +
-         (unchecked.empty() ? "" : "Not checked: " + unchecked + ".");
+  return (failed.empty() ? "" : formatted("Did not pass: {}. ", failed)) +
+         (unchecked.empty() ? "" : formatted("Not checked: {}.", unchecked));
 }
 
 std::string card(const std::string& style, const std::string& label, const std::string& value,
@@ -95,7 +92,8 @@ std::string headline(const std::vector<Judgment>& judgments, const std::optional
   const Rating worst = worst_rating(judgments);
   std::string text = exceptions(judgments);
   if (!facts.left_out.empty()) {
-    text += " Faults left out, because they need root or namespaces: " + facts.left_out + ".";
+    text +=
+        formatted(" Faults left out, because they need root or namespaces: {}.", facts.left_out);
   }
   return "<div class=\"headline\">" +
          card(style_of(worst), "Verdict after " + quantity(windows.size(), "fault"),
@@ -135,8 +133,8 @@ std::string findings(const History& history, const Verdict& verdict) {
     }
     result += finding_chart(history, finding) + "</details>\n";
   }
-  return result + "<details><summary>All findings as text</summary><pre>" +
-         escaped_html(describe(history, verdict)) + "</pre></details>\n";
+  return formatted("{}<details><summary>All findings as text</summary><pre>{}</pre></details>\n",
+                   result, escaped_html(describe(history, verdict)));
 }
 
 std::string problems(const std::vector<Judgment>& judgments, const History& history,
@@ -177,7 +175,7 @@ std::string parameters(const RunFacts& facts) {
   }
   result += "</table>\n";
   if (!facts.command.empty()) {
-    result += "<p>To repeat the run: <code>" + escaped_html(facts.command) + "</code></p>\n";
+    result += formatted("<p>To repeat the run: <code>{}</code></p>\n", escaped_html(facts.command));
   }
   return result;
 }
@@ -195,26 +193,27 @@ std::string fault_meanings(const std::vector<FaultWindow>& windows) {
 std::string timeline(const History& history, const std::vector<FaultWindow>& windows,
                      const std::optional<Outage>& outage) {
   if (windows.empty()) return "";
-  return "<h2>Faults, from injection to healing</h2>\n" +
-         legend({{"process", "processes and members"},
-                 {"network", "network"},
-                 {"machine", "disks and clocks"},
-                 {"outage", "longest time in which no client got a number"}}) +
-         fault_chart(windows, outage, span_ns(history)) + fault_meanings(windows);
+  return formatted("<h2>Faults, from injection to healing</h2>\n{}{}{}",
+                   legend({{"process", "processes and members"},
+                           {"network", "network"},
+                           {"machine", "disks and clocks"},
+                           {"outage", "longest time in which no client got a number"}}),
+                   fault_chart(windows, outage, span_ns(history)), fault_meanings(windows));
 }
 
 std::string charts(const History& history, const Verdict& verdict,
                    const std::vector<FaultWindow>& windows) {
   if (history.operations.empty()) return "";
-  return "<h2>What the clients of sequences saw</h2>\n" +
-         note(
-             "Failed and unknown requests are expected, because clients also ask nodes that are "
-             "down.") +
-         tiles(verdict) + "<h3>Requests per second</h3>\n" + outcome_legend() +
-         throughput_chart(history, windows) +
-         "<h3>Latency of each request, at the time of its answer</h3>\n" +
-         note("Pipelines pause on purpose between their requests, which adds up to 300 ms.") +
-         latency_chart(history, windows);
+  return formatted(
+      "<h2>What the clients of sequences saw</h2>\n"
+      "{}{}<h3>Requests per second</h3>\n"
+      "{}{}<h3>Latency of each request, at the time of its answer</h3>\n"
+      "{}{}",
+      note("Failed and unknown requests are expected, because clients also ask nodes that are "
+           "down."),
+      tiles(verdict), outcome_legend(), throughput_chart(history, windows),
+      note("Pipelines pause on purpose between their requests, which adds up to 300 ms."),
+      latency_chart(history, windows));
 }
 
 std::string outage_cell(const std::optional<Outage>& outage) {
@@ -228,8 +227,9 @@ std::string explain_times(const RunFacts& facts) {
              "After healing: from the moment at which the harness undoes the fault, until a new "
              "request succeeds. A new leader often serves long before that. A node may find "
              "damage at any time, so there each moment after the injection counts as healing." +
-             (limit_ms > 0 ? " The limit for 99 % of the faults is " + duration_text(limit_ms) + "."
-                           : ""));
+             (limit_ms > 0
+                  ? formatted(" The limit for 99 % of the faults is {}.", duration_text(limit_ms))
+                  : ""));
 }
 
 std::string fault_table(const History& history, const std::vector<FaultWindow>& windows,
@@ -247,20 +247,19 @@ std::string fault_table(const History& history, const std::vector<FaultWindow>& 
             number_cell(percent(fault.unknown, fault.operations)) + outage_cell(fault.outage) +
             recovery(0.5) + recovery(1) + "</tr>\n";
   }
-  return "<h2>What each kind of fault cost</h2>\n" +
-         table_of({"Fault"},
-                  {"Times<br>injected", "Requests<br>meanwhile", "Succeeded", "Outcome<br>unknown",
-                   kOutageHeading, "First answer after<br>healing, median",
-                   "First answer after<br>healing, slowest"},
-                  rows) +
-         explain_times(facts);
+  return formatted(
+      "<h2>What each kind of fault cost</h2>\n{}{}",
+      table_of({"Fault"},
+               {"Times<br>injected", "Requests<br>meanwhile", "Succeeded", "Outcome<br>unknown",
+                kOutageHeading, "First answer after<br>healing, median",
+                "First answer after<br>healing, slowest"},
+               rows),
+      explain_times(facts));
 }
 
 std::string seconds_text(std::int64_t ns) {
   if (ns == kNever) return "-";
-  char text[32];
-  std::snprintf(text, sizeof text, "%.3f s", static_cast<double>(ns) / 1e9);
-  return text;
+  return formatted("{:.3f} s", static_cast<double>(ns) / 1e9);
 }
 
 std::string window_list(const std::vector<FaultWindow>& windows, const RunFacts& facts) {

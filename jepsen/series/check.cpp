@@ -12,6 +12,7 @@
 #include <set>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/run_result.h"
 #include "jepsen/series/batch_check.h"
 #include "jepsen/series/evidence.h"
@@ -33,9 +34,10 @@ void count_batch(const Step& batch, BatchTotals& totals) {
 
 std::string describe_returns(const SiteVerdict& sites) {
   if (sites.returns == 0) return "";
-  return "\n" + quantity(sites.returns, "return") + " of a site: " + quantity(sites.ids, "id") +
-         ", " + quantity(sites.fencing_numbers, "fencing number") + ", " +
-         quantity(sites.fenced, "request") + " refused by a fence";
+  return formatted("\n{} of a site: {}, {}, {} refused by a fence",
+                   quantity(sites.returns, "return"), quantity(sites.ids, "id"),
+                   quantity(sites.fencing_numbers, "fencing number"),
+                   quantity(sites.fenced, "request"));
 }
 
 class SeriesChecker {
@@ -143,8 +145,7 @@ class SeriesChecker {
     const Step& step = steps_[at];
     const auto& highest = evidence_.period(step.data).highest;
     if (highest.empty() || highest.back().second != step.number) {
-      report("a closed period has another last number", "period " + std::to_string(step.data),
-             {at});
+      report("a closed period has another last number", formatted("period {}", step.data), {at});
     }
   }
 
@@ -209,7 +210,7 @@ class SeriesChecker {
   }
 
   void check_end(std::int64_t label, const Period& period) {
-    const std::string subject = "period " + std::to_string(label);
+    const std::string subject = formatted("period {}", label);
     verdict_.lost += period.lost;
     if (period.closed) ++verdict_.closed;
     if (period.lost > period.lost_max) {
@@ -309,23 +310,23 @@ Result<Verdict> check(const StepHistory& history) {
 
 std::string describe(const BatchTotals& batches) {
   const auto& [ok, failed, unknown] = batches.outcomes;
-  return std::to_string(ok) + " succeeded with " + std::to_string(batches.takes) + " takes, " +
-         std::to_string(unknown) + " unknown, " + std::to_string(failed) + " failed";
+  return formatted("{} succeeded with {} takes, {} unknown, {} failed", ok, batches.takes, unknown,
+                   failed);
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
-  return std::to_string(verdict.requests) + " series requests: " + std::to_string(verdict.failed) +
-         " failed, " + std::to_string(verdict.unknown) + " unknown; " +
-         std::to_string(verdict.numbers) + " numbers, " + std::to_string(verdict.voids) +
-         " voids; " + std::to_string(verdict.dated) + " dated, " +
-         std::to_string(verdict.reformatted) + " in the new format, " +
-         std::to_string(verdict.closed) + " periods closed; " + std::to_string(verdict.lost) +
-         " numbers lost in " + std::to_string(verdict.disasters) + " disasters; " +
-         std::to_string(verdict.with_highest) + " takes with highest, " +
-         std::to_string(verdict.behind) + " stopped by it, " + std::to_string(verdict.closed_days) +
-         " closings by date\nbatches: " + describe(verdict.batches) +
-         describe_returns(verdict.sites) + "\nthe series: " + name_of(rating_of(verdict.findings)) +
-         "\n" + describe(history, verdict.findings);
+  return formatted(
+      "{} series requests: {} failed, {} unknown; {} numbers, {} voids; {} dated, {} in the new "
+      "format, {} periods closed; {} numbers lost in {} disasters; {} takes with highest, {} "
+      "stopped by it, {} closings by date\n"
+      "batches: {}{}\n"
+      "the series: {}\n"
+      "{}",
+      verdict.requests, verdict.failed, verdict.unknown, verdict.numbers, verdict.voids,
+      verdict.dated, verdict.reformatted, verdict.closed, verdict.lost, verdict.disasters,
+      verdict.with_highest, verdict.behind, verdict.closed_days, describe(verdict.batches),
+      describe_returns(verdict.sites), name_of(rating_of(verdict.findings)),
+      describe(history, verdict.findings));
 }
 
 }  // namespace ticketd::jepsen::series

@@ -7,6 +7,8 @@
 #include <sstream>
 #include <system_error>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen::series {
 
 namespace {
@@ -66,8 +68,8 @@ std::vector<Step> split(const Step& step) {
 
 std::string text_of(const Place& place, bool has_new_format) {
   const std::string_view dated_prefix = has_new_format ? kNewPrefix : kDatedPrefix;
-  return std::string(is_dated(place.period) ? dated_prefix : kPlainPrefix) +
-         std::to_string(place.period) + "-" + std::to_string(place.number);
+  return formatted("{}{}-{}", is_dated(place.period) ? dated_prefix : kPlainPrefix, place.period,
+                   place.number);
 }
 
 Document document_in(std::string_view text, Document::State state, const std::string& reference) {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "base/text/format.h"
 #include "cli/protocol_clients/http.h"
 
 namespace ticketd::jepsen::series {
@@ -18,15 +19,15 @@ class IssuedIds {
   /// `output` is what `ticketd next` has printed for a take of `count` ids.
   Status add(const std::string& sequence, std::uint64_t count, std::string_view output) {
     if (output.ends_with('\n')) output.remove_suffix(1);
-    const std::string issued = "the sequence " + sequence + " issued " + std::string(output);
+    const std::string issued = formatted("the sequence {} issued {}", sequence, output);
     // Notes of the command may precede the ids.
     const auto ids = client::parse_tickets(output.substr(output.rfind('\n') + 1));
     if (!ids || ids->last - ids->first + 1 != count) {
-      return Error{issued + " for a count of " + std::to_string(count)};
+      return Error{formatted("{} for a count of {}", issued, count)};
     }
     const auto before = last_.find(sequence);
     if (before != last_.end() && ids->first <= before->second) {
-      return Error{issued + " after " + std::to_string(before->second)};
+      return Error{formatted("{} after {}", issued, before->second)};
     }
     last_[sequence] = ids->last;
     return {};

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/history/fault_window.h"
 
 namespace ticketd::jepsen::series {
@@ -141,7 +142,7 @@ Status OperatedWorkload::fail_after_survivor(std::uint32_t survivor) {
   std::uint64_t applied = 0;
   for (std::uint32_t node = 1; node <= cluster_.size(); ++node) {
     const auto status = cluster_.status(node, kStepTimeout);
-    if (!status) return Error{"node " + std::to_string(node) + " does not answer"};
+    if (!status) return Error{formatted("node {} does not answer", node)};
     applied = std::max(applied, status->applied_index);
   }
   Status safe = wait_until("the survivor has caught up", [&] {
@@ -296,14 +297,15 @@ Nodes OperatedWorkload::nodes_from(std::uint32_t first, std::uint32_t count) con
 
 Status OperatedWorkload::stop(std::uint32_t node) {
   if (cluster_.stop(node) == Ending{}) return {};
-  return Error{node_names({node}) + " did not exit cleanly; see " + cluster_.log(node).string()};
+  return Error{formatted("{} did not exit cleanly; see {}", node_names({node}),
+                         cluster_.log(node).string())};
 }
 
 Status OperatedWorkload::command(const std::vector<std::string>& arguments) {
   const auto done = cluster_.command(arguments, kStepTimeout);
   if (!done) return done.error();
   if (done->ending == Ending{}) return {};
-  return Error{"`ticketd " + arguments.front() + "` failed: " + done->output};
+  return Error{formatted("`ticketd {}` failed: {}", arguments.front(), done->output)};
 }
 
 Status OperatedWorkload::command_at(std::uint32_t node, std::vector<std::string> arguments) {
@@ -335,7 +337,7 @@ Status OperatedWorkload::issue_numbers(std::uint32_t node,
 Status OperatedWorkload::take_ids(std::uint32_t node, const std::string& sequence,
                                   std::uint64_t count) {
   std::string output;
-  const Status taken = wait_until("the sequence " + sequence + " issues ids", [&] {
+  const Status taken = wait_until(formatted("the sequence {} issues ids", sequence), [&] {
     const auto done = cluster_.command({"next", sequence, "--count", std::to_string(count),
                                         "--peer", to_string(cluster_.peer(node))},
                                        kStepTimeout);
@@ -352,7 +354,7 @@ Status OperatedWorkload::take_ids(std::uint32_t node, const std::string& sequenc
 }
 
 std::string OperatedWorkload::lost_sequence() const {
-  return "lost-" + std::to_string(disasters_begun_);
+  return formatted("lost-{}", disasters_begun_);
 }
 
 Status OperatedWorkload::wait_for_more_batches() {

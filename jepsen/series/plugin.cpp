@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/format.h"
 #include "jepsen/series/check.h"
 #include "jepsen/series/operations.h"
 
@@ -78,13 +79,13 @@ class SeriesPlugin : public Plugin {
     }
     for (const std::string& name : operations_.disasters) {
       if (name != kRecover && name != kRestore && name != kReturn) {
-        return Error{"unknown disaster " + name + "; choose from: recover, restore, return"};
+        return Error{formatted("unknown disaster {}; choose from: recover, restore, return", name)};
       }
       if (given("--workload") != "series") {
         return Error{"--disasters needs --workload series, because the others would lose data"};
       }
       if (name != kRestore && (given("--nodes") == "1" || given("--nodes") == "2")) {
-        return Error{"the disaster " + name + " needs at least three nodes"};
+        return Error{formatted("the disaster {} needs at least three nodes", name)};
       }
     }
     return {};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 
 namespace ticketd::jepsen::series {
@@ -141,7 +142,7 @@ bool read_success(std::string_view text, Step& step) {
 
 bool read_http(const client::HttpAnswer& answer, Step& step) {
   const std::string_view body = answer.body;
-  const std::string error = std::to_string(answer.status) + " " + std::string(body);
+  const std::string error = formatted("{} {}", answer.status, body);
   switch (answer.status) {
     case 200:
       return read_success(body, step);
@@ -215,7 +216,7 @@ bool read_batch_error(std::string_view text, Step& batch, Read read) {
   Step take = take_in(batch, batch.takes.front());
   for (std::size_t at = 0; at < batch.takes.size(); ++at) {
     const BatchTake& each = batch.takes[at];
-    if (!text.contains("take " + std::to_string(at + 1) + " ('" + each.path + "')")) continue;
+    if (!text.contains(formatted("take {} ('{}')", at + 1, each.path))) continue;
     take = take_in(batch, each);
     batch.path = each.path;
   }
@@ -307,8 +308,8 @@ std::string redis_request(const Step& step) {
 
 Status interpret(const client::HttpAnswer& answer, Step& step) {
   if (step.function == kBatch ? read_batch(answer, step) : read_http(answer, step)) return {};
-  return impossible("status " + std::to_string(answer.status) + " with the body " +
-                        check_detail::quoted(answer.body.substr(0, 200)),
+  return impossible(formatted("status {} with the body {}", answer.status,
+                              check_detail::quoted(answer.body.substr(0, 200))),
                     step);
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/history/fault_window.h"
 
 namespace ticketd::jepsen::series {
@@ -22,7 +23,7 @@ struct SiteReturn {
   std::int64_t dropped_ns = kNever, end_ns = kNever;
 
   bool is_old(std::int64_t node) const {
-    return (old_site + ",").contains("node " + std::to_string(node) + ",");
+    return (old_site + ",").contains(formatted("node {},", node));
   }
 };
 
@@ -65,7 +66,7 @@ class SiteChecker {
       const auto concurrent = std::ranges::partition_point(
           highest, [&](std::uint32_t each) { return steps_[each].time_ns < step.invoked_ns; });
       if (const auto [first, is_new] = issued.emplace(step.number, at); !is_new) {
-        report("the same " + noun + " is issued twice", {first->second, at});
+        report(formatted("the same {} is issued twice", noun), {first->second, at});
       } else if (concurrent != highest.begin() && steps_[concurrent[-1]].number > step.number) {
         report("a later take gets a smaller " + noun, {concurrent[-1], at});
       }
@@ -123,7 +124,7 @@ class SiteChecker {
       if (step.error == kFenced) {
         report("the new cluster fences its " + goods_of(step), {at});
       } else if (step.time_ns >= steps_[first].until_ns) {
-        report("the new cluster serves no " + goods_of(step) + " for too long", {first});
+        report(formatted("the new cluster serves no {} for too long", goods_of(step)), {first});
       }
     }
     for (const std::string& goods : unserved) {

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "jepsen/availability.h"
 #include "jepsen/blocking_client.h"
 #include "jepsen/series/history.h"
@@ -21,8 +22,8 @@ constexpr std::chrono::milliseconds kBetweenSiteRequests(30);
 /// Each take of the lock has a new owner, so it must get a new number. The lock expires at once.
 HttpCall site_request(const Step& step) {
   if (step.function == kTakeId) return {"POST", "/seq/sites"};
-  return {"POST", "/lock/sites?ttl_ms=20&wait_ms=1000&owner=" + std::to_string(step.process) + "-" +
-                      std::to_string(step.until_ns)};
+  return {"POST",
+          formatted("/lock/sites?ttl_ms=20&wait_ms=1000&owner={}-{}", step.process, step.until_ns)};
 }
 
 Status interpret_site_answer(const client::HttpAnswer& answer, Step& step) {
@@ -32,12 +33,12 @@ Status interpret_site_answer(const client::HttpAnswer& answer, Step& step) {
     step.number = *number;
     return {};
   }
-  step.error = refusal_in(std::to_string(status) + " " + std::string(answer.body));
+  step.error = refusal_in(formatted("{} {}", status, answer.body));
   if (status == 408 || status == 409 || status == 503) {
     step.type = EventType::kFail;
   } else if (status != 504) {
-    return Error{"status " + std::to_string(status) + " with the body " +
-                 check_detail::quoted(answer.body)};
+    return Error{
+        formatted("status {} with the body {}", status, check_detail::quoted(answer.body))};
   }
   return {};
 }

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/blocking_client.h"
 #include "jepsen/series/protocols.h"
 
@@ -87,7 +88,7 @@ class Workload::Client {
       // A "once" reference is never repeated, so it shows if a refused request took a number.
       const std::uint64_t fresh = all_.references_++;
       Step take = take_of(fresh);
-      if (random_.chance(1, 3)) take.path = "once-" + std::to_string(fresh);
+      if (random_.chance(1, 3)) take.path = formatted("once-{}", fresh);
       add_highest(take);
       if (ask(take)) all_.last_taken_ = fresh;
     } else {
@@ -151,7 +152,7 @@ class Workload::Client {
       Step take = take_of(reference, dated);
       if (belongs_to_dated(reference) != dated) {
         if (is_shared) continue;
-        take.path = "batch-" + std::to_string(reference);  // no other request has it
+        take.path = formatted("batch-{}", reference);  // no other request has it
         if (!dated && random_.chance(1, 4)) ++take.data;
       }
       const auto same = std::ranges::find(takes, take.path, &BatchTake::path);

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <unordered_map>
 
+#include "base/text/format.h"
 #include "jepsen/ticket/fast_checker.h"
 #include "jepsen/ticket/requests.h"
 
@@ -103,7 +104,7 @@ std::string describe(const History& history, const Verdict& verdict) {
     }
   }
   if (verdict.findings.size() > kShownMax) {
-    text += "- ... and " + std::to_string(verdict.findings.size() - kShownMax) + " more findings\n";
+    text += formatted("- ... and {} more findings\n", verdict.findings.size() - kShownMax);
   }
   return text;
 }

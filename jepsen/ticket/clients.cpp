@@ -1,10 +1,10 @@
 #include "jepsen/ticket/clients.h"
 
 #include <cstddef>
-#include <cstdio>
 #include <memory>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/history/fault_window.h"
 #include "jepsen/report/headline.h"
 #include "jepsen/ticket/node_client.h"
@@ -26,13 +26,10 @@ Workload::MakeClient node_client_factory(const Cluster& cluster, const std::stri
 std::string describe_recoveries(const std::vector<FaultWindow>& windows) {
   const auto recoveries = recoveries_ms(windows);
   if (recoveries.empty()) return "";
-  char line[200];
-  std::snprintf(line, sizeof line,
-                "%zu faults; service recovered after %.0f ms (p50), %.0f ms (p99), %.0f ms (max), "
-                "counted from healing\n",
-                recoveries.size(), quantile(recoveries, 0.5), quantile(recoveries, 0.99),
-                recoveries.back());
-  return line;
+  return formatted(
+      "{} faults; service recovered after {:.0f} ms (p50), {:.0f} ms (p99), {:.0f} ms (max), "
+      "counted from healing\n",
+      recoveries.size(), quantile(recoveries, 0.5), quantile(recoveries, 0.99), recoveries.back());
 }
 
 }  // namespace
@@ -49,8 +46,8 @@ TicketClients::TicketClients(const ClientSetup& setup, const std::filesystem::pa
 std::vector<std::string> TicketClients::finish(std::chrono::milliseconds timeout) {
   std::vector<std::string> failures;
   if (const std::size_t left = workload_.finish(timeout); left > 0) {
-    failures.push_back(std::to_string(left) +
-                       " requests with a key still have an unknown outcome at the end");
+    failures.push_back(
+        formatted("{} requests with a key still have an unknown outcome at the end", left));
   }
   for (const std::string& answer : workload_.malformed()) {
     failures.push_back("ticketd never gives this answer: " + answer);
@@ -69,9 +66,10 @@ Status TicketClients::check_history(RunResult& result) {
   result.outage = outage_length(outage) + ", " + outage_circumstances(outage, windows);
   rate_sequences(verdict, result);
   if (verdict.operations == 0) return {};
-  result.summary += std::to_string(verdict.operations) + " operations: " +
-                    describe_outcomes(verdict.operations, verdict.failed, verdict.unknown) + "\n" +
-                    describe_recoveries(windows) + describe(checked_.history, verdict);
+  result.summary +=
+      formatted("{} operations: {}\n{}{}", verdict.operations,
+                describe_outcomes(verdict.operations, verdict.failed, verdict.unknown),
+                describe_recoveries(windows), describe(checked_.history, verdict));
   if (const auto slow = slow_recovery(windows, election_timeout_)) {
     result.add_failures(kAvailabilitySubject, {*slow});
   }

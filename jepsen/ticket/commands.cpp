@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <string>
 
+#include "base/text/format.h"
 #include "jepsen/command.h"
 #include "jepsen/history/history_file.h"
 #include "jepsen/history/tally.h"
@@ -22,10 +23,8 @@ double seconds_since(std::chrono::steady_clock::time_point start) {
 
 /// Returns text such as "0.250 s (4000 operations/s)".
 std::string describe_speed(std::uint64_t operations, double elapsed_s) {
-  char text[100];
-  std::snprintf(text, sizeof text, "%.3f s (%.0f operations/s)", elapsed_s,
-                static_cast<double>(operations) / elapsed_s);
-  return text;
+  return formatted("{:.3f} s ({:.0f} operations/s)", elapsed_s,
+                   static_cast<double>(operations) / elapsed_s);
 }
 
 }  // namespace
@@ -39,14 +38,14 @@ Status check_ticket_file(const std::filesystem::path& file, const CheckOptions& 
   const Verdict verdict = check(*history, options);
   const double check_s = seconds_since(began) - read_s;
   std::string& text = result.summary;
-  text += std::to_string(verdict.operations) + " operations on " +
-          std::to_string(verdict.sequences) +
-          " sequences: " + describe_outcomes(verdict.operations, verdict.failed, verdict.unknown) +
-          "; " + std::to_string(history->faults.size()) + " faults\n";
-  text += "read in " + describe_speed(verdict.operations, read_s) + ", checked in " +
-          describe_speed(verdict.operations, check_s);
+  text += formatted("{} operations on {} sequences: {}; {} faults\n", verdict.operations,
+                    verdict.sequences,
+                    describe_outcomes(verdict.operations, verdict.failed, verdict.unknown),
+                    history->faults.size());
+  text += formatted("read in {}, checked in {}", describe_speed(verdict.operations, read_s),
+                    describe_speed(verdict.operations, check_s));
   if (verdict.searched > 0) {
-    text += "; " + std::to_string(verdict.searched) + " sequences needed the general checker";
+    text += formatted("; {} sequences needed the general checker", verdict.searched);
   }
   text += "\n" + describe(*history, verdict);
   result.rate(kSequencesSubject, rating_of(verdict.decision),

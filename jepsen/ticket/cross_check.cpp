@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/text/format.h"
 #include "jepsen/ticket/fast_checker.h"
 #include "jepsen/ticket/general_checker.h"
 
@@ -37,17 +38,17 @@ bool sizes_differ(const SequenceRequests& sequence) {
 }
 
 std::string text_of(const SequenceRequests& sequence) {
-  std::string text = "start " + std::to_string(sequence.start) + "\n";
+  std::string text = formatted("start {}\n", sequence.start);
   for (const Request& request : sequence.requests) {
-    text += "[" + std::to_string(request.invoked_ns) + ", " +
-            (request.unknown() ? "..." : std::to_string(request.returned_ns)) + "] ";
+    text += formatted("[{}, {}] ", request.invoked_ns,
+                      request.unknown() ? "..." : std::to_string(request.returned_ns));
     if (request.unknown()) {
-      text += "requested " + std::to_string(request.count);
+      text += formatted("requested {}", request.count);
     } else if (request.read()) {
-      text += "read " + std::to_string(request.end) + " as the next number";
+      text += formatted("read {} as the next number", request.end);
     } else {
-      text += "took the numbers from " + std::to_string(request.begin) +
-              " up to but not including " + std::to_string(request.end);
+      text += formatted("took the numbers from {} up to but not including {}", request.begin,
+                        request.end);
     }
     text += "\n";
   }

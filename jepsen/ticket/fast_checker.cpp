@@ -4,13 +4,15 @@
 #include <cstddef>
 #include <string>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen {
 
 namespace {
 
 std::string numbers(std::uint64_t begin, std::uint64_t end) {
-  return end == begin + 1 ? "number " + std::to_string(begin)
-                          : "numbers " + std::to_string(begin) + "-" + std::to_string(end - 1);
+  return end == begin + 1 ? formatted("number {}", begin)
+                          : formatted("numbers {}-{}", begin, end - 1);
 }
 
 /// An answered request.
@@ -65,7 +67,7 @@ class Check {
     const bool gaps_matter = !gaps_.empty() && found_ == 0;
     if (gaps_matter && !mixed_) fill_gaps();
     if (found_ > kFindingsMax) {
-      findings_.back() = {"... and " + std::to_string(found_ - kFindingsMax + 1) + " more", {}};
+      findings_.back() = {formatted("... and {} more", found_ - kFindingsMax + 1), {}};
     }
     if (found_ > 0) return Decision::kViolated;
     return gaps_matter && mixed_ ? Decision::kUndecided : Decision::kValid;
@@ -96,7 +98,7 @@ class Check {
 
   void overlap(const Placed* before, const Placed& here, std::uint64_t reached) {
     if (before == nullptr) {
-      found("the sequence starts at " + std::to_string(start_), {here.operation});
+      found(formatted("the sequence starts at {}", start_), {here.operation});
     } else if (before->read()) {
       found("a read returned a number from inside a range that was issued atomically",
             {before->operation, here.operation});
@@ -132,20 +134,18 @@ class Check {
     for (const Gap& gap : gaps_) {
       const std::uint64_t missing = gap.end - gap.begin;
       if (missing % unknown_count_ != 0) {
-        found(numbers(gap.begin, gap.end) +
-                  " skipped, and unanswered requests cannot fill this gap: each request takes " +
-                  std::to_string(unknown_count_) +
-                  " numbers, and the gap is not a multiple of that",
+        found(formatted("{} skipped, and unanswered requests cannot fill this gap: each request "
+                        "takes {} numbers, and the gap is not a multiple of that",
+                        numbers(gap.begin, gap.end), unknown_count_),
               {placed_[gap.above].operation});
       }
       units += missing / unknown_count_;  // cannot overflow, because gaps do not overlap
     }
     if (units > unknown_.size()) {
-      found("too many numbers were skipped (first gap: " +
-                numbers(gaps_.front().begin, gaps_.front().end) + "). Filling the gaps needs " +
-                std::to_string(units) + " unanswered requests of size " +
-                std::to_string(unknown_count_) + ", but the history has only " +
-                std::to_string(unknown_.size()),
+      found(formatted("too many numbers were skipped (first gap: {}). Filling the gaps needs {} "
+                      "unanswered requests of size {}, but the history has only {}",
+                      numbers(gaps_.front().begin, gaps_.front().end), units, unknown_count_,
+                      unknown_.size()),
             {placed_[gaps_.front().above].operation});
     }
     if (found_ == 0) assign_units();

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/ticket/state_set.h"
 
 namespace ticketd::jepsen {
@@ -68,13 +69,12 @@ class Search {
   }
 
   Finding explain(Decision decision) const {
-    const std::string where = "the search could order " + std::to_string(best_count_) + " of " +
-                              std::to_string(known_.size()) + " answered requests, up to number " +
-                              std::to_string(best_number_) +
-                              "; none of the requests below can come next";
+    const std::string where = formatted(
+        "the search could order {} of {} answered requests, up to number {}; none of the requests "
+        "below can come next",
+        best_count_, known_.size(), best_number_);
     if (decision == Decision::kUndecided) {
-      return {"undecided after " + std::to_string(states_at_end_) + " states: " + where,
-              best_left_};
+      return {formatted("undecided after {} states: {}", states_at_end_, where), best_left_};
     }
     return {"no valid order exists: " + where, best_left_};
   }

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "cli/protocol_clients/http.h"
 #include "jepsen/ticket/protocol.h"
@@ -21,7 +22,7 @@ std::string request_to(const TicketRequest& request, const Address& node,
   ENSURE(take || !request.sequence.empty());
   std::string target = request.unsupported ? "/nowhere/" : "/";
   if (!request.sequence.empty()) target += "seq/" + component_encoded(request.sequence);
-  if (take && request.count != 1) target += "?count=" + std::to_string(request.count);
+  if (take && request.count != 1) target += formatted("?count={}", request.count);
   const std::string host = to_string(node);
   const std::string key = request.key.empty() ? "" : "Idempotency-Key: " + request.key + "\r\n";
   return to_string(client::HttpRequest{.method = take ? "POST" : "GET",
@@ -34,8 +35,8 @@ std::string request_to(const TicketRequest& request, const Address& node,
 Reply malformed(const client::HttpAnswer& answer) {
   Reply reply;
   reply.malformed = true;
-  reply.error = "status " + std::to_string(answer.status) + " with the body " +
-                check_detail::quoted(answer.body);
+  reply.error =
+      formatted("status {} with the body {}", answer.status, check_detail::quoted(answer.body));
   return reply;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen {
 
@@ -44,7 +45,7 @@ TicketRequest random_request(WorkloadKind kind, Random& random, std::uint64_t& k
       if (random.chance(3, 4)) request.sequence = "pipelines-" + number;
       return request;
   }
-  request.key = "key-" + std::to_string(++keys);
+  request.key = formatted("key-{}", ++keys);
   return request;
 }
 
@@ -60,7 +61,7 @@ void vary_request(TicketRequest& request, Random& random, std::uint64_t& keys) {
   if (kind == 2 || kind == 3) request.function = Function::kRead;
   if (kind == 4 || kind == 5) {
     request.count = static_cast<std::uint32_t>(random.between(2, kRangeMax));
-    request.key = "key-" + std::to_string(++keys);
+    request.key = formatted("key-{}", ++keys);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/text/format.h"
 #include "jepsen/run_result.h"
 
 namespace ticketd::jepsen::tree {
@@ -25,8 +26,8 @@ Verdict check(const StepHistory& history) {
 }
 
 std::string describe(const StepHistory& history, const Verdict& verdict) {
-  return std::string("the tree: ") + name_of(rating_of(verdict.findings)) + "\n" +
-         describe(history, verdict.findings);
+  return formatted("the tree: {}\n{}", name_of(rating_of(verdict.findings)),
+                   describe(history, verdict.findings));
 }
 
 }  // namespace ticketd::jepsen::tree

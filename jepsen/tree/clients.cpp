@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen::tree {
 
 Step request(ClientContext& context, StepFunction function, std::string path) {
@@ -37,7 +39,7 @@ asio::awaitable<void> run_session(ClientContext& context) {
   const auto end = Session::Clock::now() + milliseconds(context.random.between(500, 6000));
   std::uint64_t nodes = 0;
   while (!context.ending && Session::Clock::now() < end && co_await session->ready()) {
-    const std::string own = parent + "/" + std::to_string(session->process()) + "-";
+    const std::string own = formatted("{}/{}-", parent, session->process());
     Step step = request(context, StepFunction::kChildren, parent);
     if (nodes < 3 && context.random.chance(1, 2)) {
       step = request(context, StepFunction::kCreate, own + std::to_string(nodes++));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/tree/clients.h"
 
 namespace ticketd::jepsen::tree {
@@ -43,7 +44,7 @@ class LockClient {
   /// Creates the client's znode. Returns false if the client has no znode afterwards.
   asio::awaitable<bool> enqueue() {
     session_id_ = session_->id();
-    name_prefix_ = std::to_string(session_->process()) + "-" + std::to_string(++turns_) + "-";
+    name_prefix_ = formatted("{}-{}-", session_->process(), ++turns_);
     Step create = request(context_, StepFunction::kCreate, lock_ + "/" + name_prefix_);
     create.ephemeral = create.sequential = 1;
     const Step made = co_await session_->ask(create);
@@ -163,9 +164,7 @@ class LockClient {
 
 }  // namespace
 
-std::string lock_parent(std::uint32_t lock) {
-  return std::string(kLocksParent) + "/" + std::to_string(lock);
-}
+std::string lock_parent(std::uint32_t lock) { return formatted("{}/{}", kLocksParent, lock); }
 
 asio::awaitable<void> run_lock_client(ClientContext& context, Resources& resources,
                                       std::uint32_t number) {

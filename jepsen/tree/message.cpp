@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::jepsen::tree {
 
@@ -21,7 +22,7 @@ std::string error_name(std::int32_t code) {
     case client::kNotEmpty:
       return "NotEmpty";
     default:
-      return "error " + std::to_string(code);
+      return formatted("error {}", code);
   }
 }
 

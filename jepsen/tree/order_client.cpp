@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/format.h"
 #include "jepsen/tree/clients.h"
 
 namespace ticketd::jepsen::tree {
@@ -87,12 +88,10 @@ class OrderClient {
 
 }  // namespace
 
-std::string own_znode(std::uint32_t number) {
-  return std::string(kOrderParent) + "/own-" + std::to_string(number);
-}
+std::string own_znode(std::uint32_t number) { return formatted("{}/own-{}", kOrderParent, number); }
 
 std::string shared_znode(std::uint64_t number) {
-  return std::string(kOrderParent) + "/shared-" + std::to_string(number);
+  return formatted("{}/shared-{}", kOrderParent, number);
 }
 
 asio::awaitable<void> run_order_client(ClientContext& context, std::uint32_t number) {

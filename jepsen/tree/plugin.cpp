@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/text/format.h"
 #include "jepsen/history/tally.h"
 #include "jepsen/tree/check.h"
 #include "jepsen/tree/workload.h"
@@ -36,12 +37,12 @@ class TreePlugin : public Plugin {
       verdict.findings.push_back(proves_nothing("no request succeeded"));
     }
     result.summary +=
-        std::to_string(verdict.requests) + " tree requests in " + std::to_string(verdict.sessions) +
-        " sessions: " + describe_outcomes(verdict.requests, verdict.failed, verdict.unknown) +
-        "\n" + describe(*history, verdict);
-    result.rate(
-        kSubject, *history, verdict.findings,
-        quantity(verdict.requests, "request") + " in " + quantity(verdict.sessions, "session"));
+        formatted("{} tree requests in {} sessions: {}\n{}", verdict.requests, verdict.sessions,
+                  describe_outcomes(verdict.requests, verdict.failed, verdict.unknown),
+                  describe(*history, verdict));
+    result.rate(kSubject, *history, verdict.findings,
+                formatted("{} in {}", quantity(verdict.requests, "request"),
+                          quantity(verdict.sessions, "session")));
     return {};
   }
 };

@@ -6,6 +6,8 @@
 #include <asio/use_awaitable.hpp>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen::tree {
 
 namespace {
@@ -232,7 +234,7 @@ void Session::take_event(const client::Header& header) {
 
 void Session::take_answer(const client::Header& header) {
   if (pending_.empty() || pending_.front().xid != header.xid) {
-    return reject_malformed("an answer with the wrong xid " + std::to_string(header.xid));
+    return reject_malformed(formatted("an answer with the wrong xid {}", header.xid));
   }
   PendingRequest answered = std::move(pending_.front());
   pending_.pop_front();

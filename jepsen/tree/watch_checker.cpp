@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/text/format.h"
 #include "jepsen/tree/check.h"
 
 namespace ticketd::jepsen::tree {
@@ -83,9 +84,9 @@ class Watcher {
   void on_answer(const Step& answer, std::uint32_t at, std::vector<Finding>& findings) {
     while (!due_.empty() && std::get<0>(*due_.begin()) <= answer.zxid) {
       const auto [due, children, path] = *due_.begin();
-      findings.push_back({"a client watches " + path + ", but sees change " + std::to_string(due) +
-                              " before it is notified",
-                          {watches_.at({children, path}).step, at}});
+      findings.push_back(
+          {formatted("a client watches {}, but sees change {} before it is notified", path, due),
+           {watches_.at({children, path}).step, at}});
       forget(children, path);
     }
   }
@@ -144,7 +145,7 @@ void check_copies(const StepHistory& history, std::vector<Finding>& findings) {
       const auto copied = copy.find(path);
       if (copied == copy.end()) {
         findings.push_back(
-            {"a node is missing from the copy of process " + std::to_string(process), {at}});
+            {formatted("a node is missing from the copy of process {}", process), {at}});
       } else if (history.steps[at].data != history.steps[copied->second].data) {
         findings.push_back({"a copy is outdated", {at, copied->second}});
       }

@@ -5,6 +5,8 @@
 #include <asio/post.hpp>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::jepsen::tree {
 
 namespace {
@@ -114,7 +116,7 @@ std::vector<std::string> Workload::finish(std::chrono::milliseconds timeout) {
   thread_.join();
   std::vector<std::string> failures;
   if (!ended) {
-    failures.push_back(std::to_string(left) + " tree clients did not finish in time");
+    failures.push_back(formatted("{} tree clients did not finish in time", left));
   }
   for (const std::string& answer : context_.malformed_answers) {
     failures.push_back("ticketd never gives this answer: " + answer);

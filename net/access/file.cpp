@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "base/text/text_decoder.h"
 #include "base/text/text_file.h"
@@ -111,8 +112,7 @@ class File {
 
  private:
   Error wrong(const Word& at, const std::string& why) const {
-    return Error{name_ + ":" + std::to_string(line_) + ":" + std::to_string(at.column) + ": " +
-                 why};
+    return Error{formatted("{}:{}:{}: {}", name_, line_, at.column, why)};
   }
 
   Status read_line(const std::vector<Word>& words) {
@@ -129,8 +129,8 @@ class File {
     if (!fault.empty()) return wrong(name, fault);
     const auto [known, added] = lines_.emplace(name.text, line_);
     if (!added) {
-      return wrong(name, std::string(name.text) + " is already on line " +
-                             std::to_string(known->second) + ": merge the two lines");
+      return wrong(name, formatted("{} is already on line {}: merge the two lines", name.text,
+                                   known->second));
     }
     if (words.size() < 3) {
       return wrong(name,
@@ -164,8 +164,9 @@ class File {
       }
       const auto [known, added] = rules_.tokens.emplace(*digest, rules_.users.size() - 1);
       if (!added) {
-        return wrong(token, "this token already belongs to " + rules_.users[known->second].name +
-                                ": give each user a different one");
+        return wrong(token,
+                     formatted("this token already belongs to {}: give each user a different one",
+                               rules_.users[known->second].name));
       }
     }
     return {};
@@ -175,15 +176,16 @@ class File {
     name.text.remove_prefix(kCertificate.size());
     name.column += kCertificate.size();
     if (!is_certified_name(name.text)) {
-      return wrong(name,
-                   "expected a host name or address that identifies a client certificate, as in " +
-                       std::string(kCertificate) + "ops.example");
+      return wrong(name, formatted("expected a host name or address that identifies a client "
+                                   "certificate, as in {}ops.example",
+                                   kCertificate));
     }
     const auto [known, added] =
         rules_.certificates.emplace(in_lower_case(name.text), rules_.users.size() - 1);
     if (added) return {};
-    return wrong(name, "this certificate already belongs to " + rules_.users[known->second].name +
-                           ": give each user a different one");
+    return wrong(name,
+                 formatted("this certificate already belongs to {}: give each user a different one",
+                           rules_.users[known->second].name));
   }
 
   Status read_grants(const std::vector<Word>& words, Grants& may) const {
@@ -253,7 +255,7 @@ Result<Rules> parse_rules(std::string_view content, const std::string& file) {
 std::string line_for(const std::string& name, std::string_view token) {
   const std::optional<std::string> digest = digest_of(token);
   ENSURE(digest.has_value());
-  return name + "  " + std::string(kDigest) + hexadecimal(*digest) + "  take read";
+  return formatted("{}  {}{}  take read", name, kDigest, hexadecimal(*digest));
 }
 
 std::string user_name_error(std::string_view name) {
@@ -262,8 +264,8 @@ std::string user_name_error(std::string_view name) {
     return is_letter_or_digit(c) || std::string_view("-._@").contains(c);
   });
   if (fits && !name.empty() && name.size() <= kNameBytesMax) return "";
-  return "a name must be 1 to " + std::to_string(kNameBytesMax) +
-         " characters long, with only letters, digits, and -._@";
+  return formatted("a name must be 1 to {} characters long, with only letters, digits, and -._@",
+                   kNameBytesMax);
 }
 
 }  // namespace ticketd::access

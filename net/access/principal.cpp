@@ -1,6 +1,7 @@
 #include "net/access/principal.h"
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "net/access/file.h"
 #include "net/access/token.h"
@@ -26,7 +27,7 @@ std::string in_words(Permission permission, const Subject& subject) {
   if (subject.is_prefix) {
     const std::string all =
         permission == Permission::kLock ? "list all locks" : does + " all sequences";
-    return name.empty() ? all : all + " that start with " + name;
+    return name.empty() ? all : formatted("{} that start with {}", all, name);
   }
   return does + " " + (name.empty() ? "the unnamed sequence" : name);
 }
@@ -109,7 +110,7 @@ std::optional<Refusal> Principal::authorize_as_client() {
   if (auto refusal = refuse_wrong_token()) return refusal;
   if (has_any_permission()) return std::nullopt;
   return deny(user() == nullptr ? "a token is required to use this node"
-                                : "user " + user()->name + " has no permissions");
+                                : formatted("user {} has no permissions", user()->name));
 }
 
 Refusal Principal::deny(std::string message) {
@@ -126,11 +127,12 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
     const char* command = permission == Permission::kAdvance ? "use `ticketd import`, or "
                           : permission == Permission::kAdmin ? "use the `ticketd` command, or "
                                                              : "";
-    return "nobody may " + action + ": " + command +
-           "start the node with --access or --open-access to change that" +
-           (permission == Permission::kAdvance ? ". For a series, use `ticketd series continue`, "
-                                                 "`reformat`, `close`, `pause` or `resume`"
-                                               : "");
+    return formatted(
+        "nobody may {}: {}start the node with --access or --open-access to change that{}", action,
+        command,
+        permission == Permission::kAdvance ? ". For a series, use `ticketd series continue`, "
+                                             "`reformat`, `close`, `pause` or `resume`"
+                                           : "");
   }
   const User* known = user();
   const Grants& may = known == nullptr ? guard_.rules().everybody : known->may;
@@ -139,16 +141,17 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
   const std::string prefix = narrower ? "prefix=" + query_encoded(*narrower) : "";
   // A request must not have two prefixes.
   const bool has_prefix = !subject.name.empty();
-  const std::string advice = has_prefix ? "use " + prefix + " instead" : "add " + prefix;
+  const std::string advice = has_prefix ? formatted("use {} instead", prefix) : "add " + prefix;
   if (known != nullptr) {
-    return "user " + known->name + " may not " + action + (narrower ? ": " + advice : "");
+    return formatted("user {} may not {}{}", known->name, action, narrower ? ": " + advice : "");
   }
   const std::string certificate =
       certificate_names_.empty()
           ? ""
-          : "the certificate for " + certificate_names_.front() + " matches no user; ";
-  return certificate + "a token is required to " + action +
-         (narrower ? " (or " + advice + (has_prefix ? ")" : " to the request)") : "");
+          : formatted("the certificate for {} matches no user; ", certificate_names_.front());
+  return formatted(
+      "{}a token is required to {}{}", certificate, action,
+      narrower ? formatted(" (or {}{})", advice, has_prefix ? "" : " to the request") : "");
 }
 
 }  // namespace ticketd::access

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text/format.h"
 #include "net/io/connection.h"
 
 namespace ticketd::io {
@@ -44,8 +45,9 @@ void Connection::check_time(Clock::time_point now) {
     if (full_since && now - *full_since >= limits_.stalled_time && !is_working) {
       close();
     } else if (socket_.handshake_time(now) >= limits_.request_time) {
-      owner_->on_tls_rejected(*this, "the client did not finish the TLS handshake within " +
-                                         std::to_string(limits_.request_time.count()) + " ms");
+      owner_->on_tls_rejected(*this,
+                              formatted("the client did not finish the TLS handshake within {} ms",
+                                        limits_.request_time.count()));
       close();
     } else if (request_began_ && now - *request_began_ >= limits_.request_time) {
       end(Reason::kTooSlow);

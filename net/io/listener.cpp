@@ -13,6 +13,7 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 
 namespace ticketd::io {
 
@@ -64,8 +65,8 @@ Result<std::shared_ptr<Listener>> Listener::open(asio::io_context& loop, const E
       tcp::resolver(loop).resolve(endpoint.host, std::to_string(endpoint.port),
                                   tcp::resolver::passive | tcp::resolver::numeric_service, error);
   if (error) {
-    return Error{"cannot resolve " + endpoint.name + " address " +
-                 to_string(Address{endpoint.host, endpoint.port}) + ": " + error.message()};
+    return Error{formatted("cannot resolve {} address {}: {}", endpoint.name,
+                           to_string(Address{endpoint.host, endpoint.port}), error.message())};
   }
   std::set<asio::ip::address> addresses;
   for (const auto& entry : resolved) {
@@ -86,13 +87,13 @@ Result<void> Listener::bind(const std::string& host, const std::set<asio::ip::ad
   sockets_.clear();
   port_ = port;
   const std::string what =
-      "cannot listen on " + name_ + " address " + to_string(Address{host, port_});
+      formatted("cannot listen on {} address {}", name_, to_string(Address{host, port_}));
   Error failure{what + ": it has no address"};
   for (const asio::ip::address& address : addresses) {
     tcp::acceptor acceptor(loop_);
     if (const asio::error_code error = open_door(acceptor, {address, port_})) {
       const std::string where = to_string(Address{address.to_string(), port_});
-      failure = Error{what + ", address " + where + ": " + error.message()};
+      failure = Error{formatted("{}, address {}: {}", what, where, error.message())};
       if (error == asio::error::address_in_use) {
         return failure;
       }
@@ -110,7 +111,7 @@ Result<void> Listener::bind(const std::string& host, const std::set<asio::ip::ad
 
 Status Listener::listen_on(const UnixEndpoint& endpoint) {
   ENSURE(!on_accept_ && !file_);
-  const std::string what = "cannot listen on " + name_ + " socket " + endpoint.path + ": ";
+  const std::string what = formatted("cannot listen on {} socket {}: ", name_, endpoint.path);
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) {
     return Error{what + std::strerror(errno)};

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 
 namespace ticketd::io {
 
@@ -130,9 +131,10 @@ void Server::on_tls_rejected(const Connection& connection, const std::string& wh
   const Connection::Clock::time_point now = Connection::Clock::now();
   if (now >= next_tls_warning_) {
     next_tls_warning_ = now + kBetweenTlsWarnings;
-    const std::string who = connection.is_unix() ? "a client of a Unix socket"
-                                                 : connection.client().address().to_string() +
-                                                       " on port " + std::to_string(port());
+    const std::string who =
+        connection.is_unix()
+            ? "a client of a Unix socket"
+            : formatted("{} on port {}", connection.client().address().to_string(), port());
     logger::warn("rejecting {}: {}", who, why);
   }
 }

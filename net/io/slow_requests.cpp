@@ -6,6 +6,7 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 
 namespace ticketd::io {
 
@@ -46,13 +47,13 @@ void SlowRequests::log(const Request& request) {
   std::string of;
   if (const auto& [kind, name] = request.subject; !name.empty()) {
     fields.push_back({kind, name});
-    of = " of \"" + escaped(name) + "\"";
+    of = formatted(" of \"{}\"", escaped(name));
   }
   std::string where;
   if (entry != nullptr && operation->type != metrics::Operation::Type::kRead) {
     for (const auto& [stage, ms] : stages_of(came, *entry)) {
       fields.push_back({stage, ms});
-      where += (where.empty() ? ": " : ", ") + std::string(stage) + " " + std::to_string(ms);
+      where += formatted("{}{} {}", where.empty() ? ": " : ", ", stage, ms);
     }
   }
   const LogEvent event("slow_request", std::move(fields));

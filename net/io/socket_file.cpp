@@ -13,6 +13,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/unix_address.h"
 
 namespace ticketd::io {
@@ -66,9 +67,10 @@ Status set_permissions(const UnixEndpoint& endpoint) {
   if (!owner) return owner.error();
   if (::lchown(path, owner->user, owner->group) != 0) {
     const std::string why = std::strerror(errno);
-    return Error{"cannot change its owner to " + endpoint.owner + ": " + why +
-                 ". Run ticketd as root, or set the owner to ticketd's own user and one of that "
-                 "user's groups"};
+    return Error{
+        formatted("cannot change its owner to {}: {}. Run ticketd as root, or set the owner to "
+                  "ticketd's own user and one of that user's groups",
+                  endpoint.owner, why)};
   }
   return {};
 }
@@ -81,14 +83,14 @@ Result<FileOwner> find_owner(const std::string& owner) {
   if (const std::string name = owner.substr(0, colon); !name.empty()) {
     const passwd* const user = ::getpwnam(name.c_str());
     const std::optional<id_t> id = user != nullptr ? user->pw_uid : whole_number<id_t>(name);
-    if (!id) return Error{"there is no user '" + escaped(name) + "'"};
+    if (!id) return Error{formatted("there is no user '{}'", escaped(name))};
     found.user = *id;
   }
   if (colon < owner.size()) {
     const std::string name = owner.substr(colon + 1);
     const ::group* const group = ::getgrnam(name.c_str());
     const std::optional<id_t> id = group != nullptr ? group->gr_gid : whole_number<id_t>(name);
-    if (!id) return Error{"there is no group '" + escaped(name) + "'"};
+    if (!id) return Error{formatted("there is no group '{}'", escaped(name))};
     found.group = *id;
   }
   return found;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::tls {
@@ -70,9 +71,9 @@ const char* complaint_of(int reason) {
 
 /// Describes our certificate. Used when a peer refuses it without a reason.
 std::string described(const CertificateFacts& facts) {
-  return facts.file + " is for " + format_names(facts) + ", issued by " + facts.issuer +
-         ", and valid from " + in_words(facts.begins) + " to " + in_words(facts.ends) +
-         "; the time here is " + in_words(now());
+  return formatted("{} is for {}, issued by {}, and valid from {} to {}; the time here is {}",
+                   facts.file, format_names(facts), facts.issuer, in_words(facts.begins),
+                   in_words(facts.ends), in_words(now()));
 }
 
 }  // namespace
@@ -330,25 +331,26 @@ bool Channel::peer_has_name(const std::string& host) const {
 std::string Channel::objection(int error, const CertificateFacts& facts) const {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "the peer's certificate expired at " + in_words(facts.ends) + "; the time here is " +
-             in_words(now());
+      return formatted("the peer's certificate expired at {}; the time here is {}",
+                       in_words(facts.ends), in_words(now()));
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "the peer's certificate is not valid before " + in_words(facts.begins) +
-             "; the time here is " + in_words(now());
+      return formatted("the peer's certificate is not valid before {}; the time here is {}",
+                       in_words(facts.begins), in_words(now()));
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "the peer's certificate is for " + format_names(facts) + ", not for " + host_;
+      return formatted("the peer's certificate is for {}, not for {}", format_names(facts), host_);
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-      return "the peer's certificate was issued by " + facts.issuer + ", which " +
-             (context_->authorities().file.empty() ? "is not trusted here"
-                                                   : "is not in " + context_->authorities().file);
+      return formatted("the peer's certificate was issued by {}, which {}", facts.issuer,
+                       context_->authorities().file.empty()
+                           ? "is not trusted here"
+                           : "is not in " + context_->authorities().file);
     case X509_V_ERR_INVALID_PURPOSE:
-      return std::string("the peer's certificate is not for ") + (dialed_ ? "servers" : "clients") +
-             ": see its key usage extensions";
+      return formatted("the peer's certificate is not for {}: see its key usage extensions",
+                       dialed_ ? "servers" : "clients");
     default:
       return std::string("the peer's certificate is invalid: ") +
              X509_verify_cert_error_string(error);
@@ -359,7 +361,7 @@ std::string Channel::why() {
   const std::optional<ClusterKeys>& keys = context_->keys();
   const std::string ours = keys ? keys->file + " (" + keys->identities() + ")" : "";
   if (!unknown_key_.empty()) {
-    return "the peer has the cluster key " + unknown_key_ + ", which is not in " + ours;
+    return formatted("the peer has the cluster key {}, which is not in {}", unknown_key_, ours);
   }
   if (!objection_.empty()) return objection_;
   const unsigned long error = ERR_peek_error();

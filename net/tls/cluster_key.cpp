@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "base/text/text_decoder.h"
 
 namespace ticketd::tls {
@@ -61,16 +62,15 @@ Result<ClusterKeys> parse_cluster_keys(std::string_view content, const std::stri
     content.remove_prefix(std::min(content.size(), content.find('\n')));
     if (!content.empty()) content.remove_prefix(1);
     if (line.empty() || line.front() == '#') continue;
-    const std::string where = "line " + std::to_string(number) + " of " + file;
+    const std::string where = formatted("line {} of {}", number, file);
     if (parsed.keys.size() == kClusterKeysMax) {
-      return Error{where + ": a key file can hold at most " + std::to_string(kClusterKeysMax) +
-                   " keys"};
+      return Error{formatted("{}: a key file can hold at most {} keys", where, kClusterKeysMax)};
     }
     const auto token = decode(line);
-    if (!token) return Error{where + " is not a cluster key" + std::string(kHow)};
+    if (!token) return Error{formatted("{} is not a cluster key{}", where, kHow)};
     parsed.keys.push_back({*token, identity_of(*token)});
   }
-  if (parsed.keys.empty()) return Error{file + " contains no cluster key" + std::string(kHow)};
+  if (parsed.keys.empty()) return Error{formatted("{} contains no cluster key{}", file, kHow)};
   return parsed;
 }
 

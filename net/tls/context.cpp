@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "net/tls/channel.h"
 #include "net/tls/private_key.h"
 
@@ -31,7 +32,7 @@ std::string last_failure() {
 
 Status readable(const std::string& file) {
   std::FILE* opened = std::fopen(file.c_str(), "re");
-  if (opened == nullptr) return Error{"cannot read " + file + ": " + std::strerror(errno)};
+  if (opened == nullptr) return Error{formatted("cannot read {}: {}", file, std::strerror(errno))};
   std::fclose(opened);
   return {};
 }
@@ -132,7 +133,7 @@ Status Context::trust_server(const std::string& ca) {
 Status Context::trust(const std::string& ca) {
   ERR_clear_error();
   if (SSL_CTX_load_verify_file(context_, ca.c_str()) != 1) {
-    return Error{ca + " contains no certificate in PEM format: " + last_failure()};
+    return Error{formatted("{} contains no certificate in PEM format: {}", ca, last_failure())};
   }
   // Trust an intermediate authority in the CA file even if the file lacks its root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context_), X509_V_FLAG_PARTIAL_CHAIN);
@@ -149,11 +150,13 @@ Status Context::load(const CertificateFiles& files) {
     const int reason = ERR_GET_REASON(ERR_peek_last_error());
     if (reason == SSL_R_EE_KEY_TOO_SMALL || reason == SSL_R_CA_KEY_TOO_SMALL ||
         reason == SSL_R_CA_MD_TOO_WEAK) {
-      return Error{"a certificate in " + files.certificate + " is too weak (" + last_failure() +
-                   "): use one with a SHA-256 signature. Its key must have at least 2048 bits "
-                   "(RSA) or 256 bits (EC)"};
+      return Error{
+          formatted("a certificate in {} is too weak ({}): use one with a SHA-256 signature. Its "
+                    "key must have at least 2048 bits (RSA) or 256 bits (EC)",
+                    files.certificate, last_failure())};
     }
-    return Error{files.certificate + " contains no certificate in PEM format: " + last_failure()};
+    return Error{formatted("{} contains no certificate in PEM format: {}", files.certificate,
+                           last_failure())};
   }
   certificate_ = facts_of(*SSL_CTX_get0_certificate(context_));
   certificate_->file = files.certificate;

@@ -7,6 +7,8 @@
 
 #include <memory>
 
+#include "base/text/format.h"
+
 namespace ticketd::tls {
 
 namespace {
@@ -40,24 +42,27 @@ Status use_private_key(SSL_CTX* context, const CertificateFiles& files, const st
              : nullptr,
       &EVP_PKEY_free);
   if (wants_passphrase) {
-    return Error{"the key in " + file + " is encrypted. Decrypt it with `openssl pkey -in " + file +
-                 "`, and use the output as the key file"};
+    return Error{
+        formatted("the key in {} is encrypted. Decrypt it with `openssl pkey -in {}`, and use the "
+                  "output as the key file",
+                  file, file)};
   }
   if (!key) {
-    return Error{file + " contains no private key in PEM format: " +
-                 (option.empty() ? "append the key" : "set its file with " + option)};
+    return Error{formatted("{} contains no private key in PEM format: {}", file,
+                           option.empty() ? "append the key" : "set its file with " + option)};
   }
   if (X509_check_private_key(SSL_CTX_get0_certificate(context), key.get()) != 1) {
-    return Error{
-        fits_a_later_one(context, key.get())
-            ? "the first certificate in " + files.certificate + " does not match the key in " +
-                  file + ", but a later one does: put the node's own certificate first"
-            : "the key in " + file + " does not match the certificate in " + files.certificate};
+    return Error{fits_a_later_one(context, key.get())
+                     ? formatted("the first certificate in {} does not match the key in {}, but a "
+                                 "later one does: put the node's own certificate first",
+                                 files.certificate, file)
+                     : formatted("the key in {} does not match the certificate in {}", file,
+                                 files.certificate)};
   }
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1) {
     const char* reason = ERR_reason_error_string(ERR_peek_last_error());
-    return Error{"the key in " + file +
-                 " cannot be used: " + (reason == nullptr ? "unknown reason" : reason)};
+    return Error{formatted("the key in {} cannot be used: {}", file,
+                           reason == nullptr ? "unknown reason" : reason)};
   }
   return {};
 }
@@ -66,8 +71,8 @@ Status use_certificate(SSL_CTX* context, const std::string& file) {
   ERR_clear_error();
   if (SSL_CTX_use_certificate_chain_file(context, file.c_str()) != 1) {
     const char* reason = ERR_reason_error_string(ERR_peek_last_error());
-    return Error{file + " contains no certificate in PEM format: " +
-                 (reason == nullptr ? "unknown reason" : reason)};
+    return Error{formatted("{} contains no certificate in PEM format: {}", file,
+                           reason == nullptr ? "unknown reason" : reason)};
   }
   return use_private_key(context, {file, "", ""}, "");
 }

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/text/format.h"
+
 namespace ticketd::tls {
 
 Time now() {
@@ -15,10 +17,10 @@ Time now() {
 std::string validity_error(const CertificateFacts& certificate, Time time) {
   const bool begins_later = time < certificate.begins;
   if (!begins_later && time <= certificate.ends) return {};
-  return "the certificate in " + certificate.file +
-         (begins_later ? " is not valid before " + in_words(certificate.begins)
-                       : " expired at " + in_words(certificate.ends)) +
-         "; the time here is " + in_words(time);
+  return formatted("the certificate in {}{}; the time here is {}", certificate.file,
+                   begins_later ? " is not valid before " + in_words(certificate.begins)
+                                : " expired at " + in_words(certificate.ends),
+                   in_words(time));
 }
 
 const unsigned kHostCheckFlags =

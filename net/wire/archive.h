@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text/format.h"
 #include "net/wire/fields.h"
 #include "net/wire/protocol_version.h"
 
@@ -118,7 +119,7 @@ class Writer : public Archive<Writer> {
   }
   void varint(const char* name, std::uint64_t value, std::uint64_t max) {
     if (value > max) {
-      fail(std::string(name) + " is above " + std::to_string(max));
+      fail(formatted("{} is above {}", name, max));
     }
     append_varint(value);
   }
@@ -133,7 +134,7 @@ class Writer : public Archive<Writer> {
   }
   void text(const char* name, std::string_view value, std::size_t max) {
     if (value.size() > max) {
-      fail(std::string(name) + " is longer than " + std::to_string(max) + " bytes");
+      fail(formatted("{} is longer than {} bytes", name, max));
     }
     append_string(value);
   }

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/format.h"
 #include "net/wire/archive.h"
 #include "net/wire/codec.h"
 #include "net/wire/frame_kinds.h"
@@ -10,8 +11,7 @@ namespace ticketd::net {
 std::uint64_t Reader::out_of_range(const char* name, std::uint64_t read, std::uint64_t first,
                                    std::uint64_t last) {
   noticed(name);
-  fail(std::string(name) + " is " + std::to_string(read) + ", which is not in [" +
-       std::to_string(first) + ", " + std::to_string(last) + "]");
+  fail(formatted("{} is {}, which is not in [{}, {}]", name, read, first, last));
   return first;
 }
 
@@ -69,11 +69,11 @@ Status decode_message(FrameType type, std::string_view payload, std::uint8_t ver
   Reader reader(payload, version);
   fields(reader, make_message<Message>(frame));
   if (!reader.ok()) {
-    return Error{std::string("malformed ") + to_string(type) + ": " + reader.fault()};
+    return Error{formatted("malformed {}: {}", to_string(type), reader.fault())};
   }
   if (reader.remaining() > 0) {
-    return Error{std::string("malformed ") + to_string(type) + ": " +
-                 std::to_string(reader.remaining()) + " bytes after its end"};
+    return Error{
+        formatted("malformed {}: {} bytes after its end", to_string(type), reader.remaining())};
   }
   return {};
 }
@@ -107,7 +107,7 @@ Status decode(FrameType type, std::string_view payload, std::uint8_t version,
               std::optional<Frame>& frame) {
   const MessageDecoder& decoder = kDecoders[static_cast<std::uint8_t>(type)];
   if (decoder.decode == nullptr) {
-    return Error{"frame type " + std::to_string(static_cast<int>(type)) + " is unknown"};
+    return Error{formatted("frame type {} is unknown", static_cast<int>(type))};
   }
   return decoder.decode(type, payload, version, frame);
 }

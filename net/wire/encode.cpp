@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "net/wire/archive.h"
 #include "net/wire/codec.h"
 #include "net/wire/frame_kinds.h"
@@ -108,10 +109,12 @@ Status check(const Call& call, std::uint8_t version) {
 std::optional<ErrorReply> refusal_if_too_new(const Call& call, std::uint8_t version,
                                              const std::string& address) {
   if (version == kProtocolVersion || check(call, version)) return std::nullopt;
-  return ErrorReply{services::Reason::kRefused,
-                    "the node at " + address +
-                        " runs ticketd 1.3.0, which does not know this request: upgrade that node",
-                    ""};
+  return ErrorReply{
+      services::Reason::kRefused,
+      formatted(
+          "the node at {} runs ticketd 1.3.0, which does not know this request: upgrade that node",
+          address),
+      ""};
 }
 
 FrameType type_of(const Frame& frame) {

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text/format.h"
 #include "net/wire/codec.h"
 #include "net/wire/protocol_version.h"
 
@@ -121,9 +122,10 @@ Status FrameDecoder::check_header(std::string_view bytes) {
   }
   const std::uint8_t version = bytes.size() > kVersionOffset ? byte_at(bytes, kVersionOffset) : 0;
   if (version > kProtocolVersion) {
-    return Error{"the other side speaks version " + std::to_string(version) +
-                 " of the peer protocol, but this ticketd speaks version " +
-                 std::to_string(kProtocolVersion) + "; upgrade this one"};
+    return Error{
+        formatted("the other side speaks version {} of the peer protocol, but this ticketd speaks "
+                  "version {}; upgrade this one",
+                  version, kProtocolVersion)};
   }
   if (bytes.size() < kHeaderBytes) {
     return {};
@@ -136,20 +138,19 @@ Status FrameDecoder::check_header(std::string_view bytes) {
   }
   if (!is_current(version, static_cast<FrameType>(type))) {
     is_peer_outdated_ = true;
-    return Error{"version " + std::to_string(version) +
-                 " of the peer protocol is too old: " + std::string(kUpgradeAdvice)};
+    return Error{
+        formatted("version {} of the peer protocol is too old: {}", version, kUpgradeAdvice)};
   }
   const char* name = to_string(static_cast<FrameType>(type));
   if (name == nullptr) {
-    return Error{"frame type " + std::to_string(type) + " is unknown"};
+    return Error{formatted("frame type {} is unknown", type)};
   }
   if (!may_come(expected_, static_cast<FrameType>(type))) {
-    return Error{std::string("a ") + name + " is not allowed at this point"};
+    return Error{formatted("a {} is not allowed at this point", name)};
   }
   const std::size_t length_max = payload_max(expected_);
   if (length > length_max) {
-    return Error{std::string("a ") + name + " of " + std::to_string(length) +
-                 " bytes exceeds the limit of " + std::to_string(length_max)};
+    return Error{formatted("a {} of {} bytes exceeds the limit of {}", name, length, length_max)};
   }
   return {};
 }
@@ -186,8 +187,8 @@ Status FrameDecoder::take(std::optional<Frame>& frame) {
   const std::uint64_t checksum = ByteReader(bytes.substr(kChecksumOffset)).u64();
   const auto type = static_cast<FrameType>(byte_at(bytes, kTypeOffset));
   if (checksum != payload_checksum(bytes, payload)) {
-    return Error{std::string("the checksum of a ") + to_string(type) +
-                 " does not match: it was damaged in transit"};
+    return Error{formatted("the checksum of a {} does not match: it was damaged in transit",
+                           to_string(type))};
   }
   // A report in the first version lacks most fields, and a complete one follows soon.
   version_ = byte_at(bytes, kVersionOffset);

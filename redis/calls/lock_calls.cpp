@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/format.h"
 #include "redis/calls/calls.h"
 #include "redis/connection.h"
 #include "redis/counters/script_counter.h"
@@ -301,8 +302,8 @@ ParsedCall script_call(LockUser user, const Command& command, Arguments argument
                        Scripts& scripts) {
   const std::size_t keys = keys_of(command, arguments).size();
   if (parse_integer(arguments[2]) != static_cast<std::int64_t>(keys)) {
-    return Error{"ERR the number of keys must be a whole number from 0 to " +
-                 std::to_string(arguments.size() - 3)};
+    return Error{formatted("ERR the number of keys must be a whole number from 0 to {}",
+                           arguments.size() - 3)};
   }
   auto script =
       command.id == CommandId::kEval ? scripts.load(arguments[1]) : scripts.find(arguments[1]);

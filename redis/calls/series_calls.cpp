@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/format.h"
 #include "redis/calls/calls.h"
 #include "redis/connection.h"
 #include "redis/replies/replies.h"
@@ -52,8 +53,8 @@ Result<std::optional<std::uint64_t>> number_after(std::string_view keyword,
   if (!value) return std::optional<std::uint64_t>();
   const std::int64_t number = parse_integer(*value).value_or(-1);
   if (number >= 0) return std::optional(static_cast<std::uint64_t>(number));
-  return invalid({std::string(keyword) + " must be a whole number from 0 to " +
-                  std::to_string(series::kNumberMax)});
+  return invalid(
+      {formatted("{} must be a whole number from 0 to {}", keyword, series::kNumberMax)});
 }
 
 /// Stores a text that may be missing, but not empty.

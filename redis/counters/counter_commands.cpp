@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "redis/refusals.h"
 
 namespace ticketd::redis {
@@ -26,8 +27,9 @@ Result<ParsedCommand> change_counter(ticket::Kind kind, std::string_view key, st
 Result<ParsedCommand> put_counter(std::string_view key, std::string_view text, Shape shape) {
   const std::int64_t last = parse_integer(text).value_or(-1);
   if (last < 0) {
-    return Error{"ERR the key is a counter, so its value must be a whole number from 0 to " +
-                 std::to_string(std::numeric_limits<std::int64_t>::max())};
+    return Error{
+        formatted("ERR the key is a counter, so its value must be a whole number from 0 to {}",
+                  std::numeric_limits<std::int64_t>::max())};
   }
   const auto kind = shape == Shape::kOkay ? ticket::Kind::kExceed : ticket::Kind::kInitialize;
   return change_counter(kind, key, last, shape);
@@ -127,8 +129,10 @@ std::string shown_key(std::string_view key) {
 Result<ParsedCommand> increment(Arguments arguments) {
   const std::int64_t count = arguments.size() == 2 ? 1 : parse_integer(arguments[2]).value_or(0);
   if (count < 1 || std::cmp_greater(count, ticket::kMaxCount)) {
-    return Error{"ERR a counter only grows, by 1 to " + std::to_string(ticket::kMaxCount) +
-                 " at a time: use GET to read it, and SET to move it further"};
+    return Error{
+        formatted("ERR a counter only grows, by 1 to {} at a time: use GET to read it, and SET to "
+                  "move it further",
+                  ticket::kMaxCount)};
   }
   return change_counter(ticket::Kind::kIncrement, arguments[1], count, Shape::kLastTaken);
 }
@@ -136,8 +140,9 @@ Result<ParsedCommand> increment(Arguments arguments) {
 Result<const Command*> command_for_keys(const Command& command, Arguments arguments,
                                         const CounterKeys& counters) {
   if (command.id == CommandId::kOfCounters && !counters.contain(arguments[1])) {
-    return Error{"ERR " + shown_key(arguments[1]) +
-                 " is not a counter: add it to --redis-counters on all nodes, or use TICKET"};
+    return Error{
+        formatted("ERR {} is not a counter: add it to --redis-counters on all nodes, or use TICKET",
+                  shown_key(arguments[1]))};
   }
   if (counters.empty() || !is_lock_command(command)) return &command;
   const KeyList keys = keys_of(command, arguments);
@@ -146,13 +151,15 @@ Result<const Command*> command_for_keys(const Command& command, Arguments argume
   if (counter == keys.end()) return &command;
   const auto* row = std::ranges::find(kCounterCommands, command.name, &Command::name);
   if (row == kCounterCommands.end()) {
-    return Error{"ERR " + std::string(command.name) + " works only on locks, and " +
-                 shown_key(*counter) +
-                 " is a counter: use INCR, GET, or SET, which succeeds only if it moves forward"};
+    return Error{
+        formatted("ERR {} works only on locks, and {} is a counter: use INCR, GET, or SET, which "
+                  "succeeds only if it moves forward",
+                  command.name, shown_key(*counter))};
   }
   if (!std::ranges::all_of(keys, is_counter)) {
-    return Error{"ERR " + shown_key(*counter) +
-                 " is a counter, but another key is a lock: send one command for each kind"};
+    return Error{
+        formatted("ERR {} is a counter, but another key is a lock: send one command for each kind",
+                  shown_key(*counter))};
   }
   if (row->needs == access::Permission::kDelete && !counters.allow_delete()) {
     return Error{error_text(
@@ -165,9 +172,10 @@ Result<const Command*> command_for_keys(const Command& command, Arguments argume
 
 Status check_meant_as_lock(std::string_view name, std::string_view owner) {
   if (!parse_integer(owner)) return {};
-  return Error{"ERR " + shown_key(name) +
-               " is not a counter: add it to --redis-counters on all nodes. To take a lock whose "
-               "owner is a number, use SET with NX"};
+  return Error{
+      formatted("ERR {} is not a counter: add it to --redis-counters on all nodes. To take a lock "
+                "whose owner is a number, use SET with NX",
+                shown_key(name))};
 }
 
 Value counter_value(Shape shape, std::span<const ticket::Answer> answers) {

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "redis/requests.h"
 #include "services/ticket/answers.h"
 
@@ -22,9 +23,9 @@ bool creates_counter(ticket::Kind kind) {
 
 services::Refusal refusal_of_counter(const std::string& name) {
   return {services::Reason::kRefused,
-          std::string(CounterGuard::kRefusal) + "'" + name +
-              "'. If that lock was meant as the counter, store its last number with `ticketd "
-              "import`. Otherwise release it with `ticketd unlock`"};
+          formatted("{}'{}'. If that lock was meant as the counter, store its last number with "
+                    "`ticketd import`. Otherwise release it with `ticketd unlock`",
+                    CounterGuard::kRefusal, name)};
 }
 
 services::Refusal refusal_at_shutdown() {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "redis/limits.h"
 #include "redis/lock_commands.h"
 #include "redis/lua/sandbox.h"
@@ -149,15 +150,15 @@ class ResultWriter {
       return written;
     }
     if (bytes_.size() <= kScriptReplyBytesMax) return {};
-    return Error{"ERR the reply of the script is too long (limit: " +
-                 std::to_string(kScriptReplyBytesMax) + " bytes)"};
+    return Error{formatted("ERR the reply of the script is too long (limit: {} bytes)",
+                           kScriptReplyBytesMax)};
   }
 
   /// Writes a Lua table as an array, stopping at the first nil element.
   Status write_array(int depth) {
     if (depth > kScriptReplyDepthMax) {
-      return Error{"ERR the reply of the script has too many nested arrays (limit: " +
-                   std::to_string(kScriptReplyDepthMax) + ")"};
+      return Error{formatted("ERR the reply of the script has too many nested arrays (limit: {})",
+                             kScriptReplyDepthMax)};
     }
     int size = 0;
     while (has_element(size + 1)) ++size;
@@ -267,8 +268,8 @@ class Interpreter::State {
     State& self = *static_cast<State*>(state);
     const std::size_t used_bytes = self.used_bytes_ - old_size + size;
     if (self.running_ && size > old_size && used_bytes > self.running_->bytes_max) {
-      self.running_->fatal = {"ERR the script used too much memory (limit: " +
-                              std::to_string(kScriptMemoryBytesMax) + " bytes)"};
+      self.running_->fatal = {formatted("ERR the script used too much memory (limit: {} bytes)",
+                                        kScriptMemoryBytesMax)};
       return nullptr;
     }
     self.used_bytes_ = used_bytes;
@@ -288,8 +289,7 @@ class Interpreter::State {
       const ScriptTimer::Verdict verdict = self.timer_.check();
       if (verdict == ScriptTimer::Verdict::kGoOn) return;
       fatal = {verdict == ScriptTimer::Verdict::kScriptTooSlow
-                   ? "ERR the script ran too long (limit: " +
-                         std::to_string(kScriptTimeMax.count()) + " ms)"
+                   ? formatted("ERR the script ran too long (limit: {} ms)", kScriptTimeMax.count())
                    : error_text(Verdict::kBusy,
                                 "slow scripts have recently used too much time on this node")};
     }
@@ -325,8 +325,8 @@ class Interpreter::State {
   Result<Value> call_with_stack() {
     const int count = lua_gettop(lua_);
     if (count == 0 || count > kScriptCallArgumentsMax) {
-      running_->fatal = {"ERR redis.call takes 1 to " + std::to_string(kScriptCallArgumentsMax) +
-                         " arguments"};
+      running_->fatal = {
+          formatted("ERR redis.call takes 1 to {} arguments", kScriptCallArgumentsMax)};
       return *running_->fatal;
     }
     std::vector<std::string_view>& arguments = running_->arguments;
@@ -388,8 +388,8 @@ Interpreter::~Interpreter() = default;
 
 Result<std::string> Interpreter::compile(std::string_view source) {
   if (source.size() > kScriptBytesMax) {
-    return Error{"ERR the script has " + std::to_string(source.size()) + " bytes: the limit is " +
-                 std::to_string(kScriptBytesMax)};
+    return Error{
+        formatted("ERR the script has {} bytes: the limit is {}", source.size(), kScriptBytesMax)};
   }
   if (source.starts_with(LUA_SIGNATURE[0])) {
     return Error{"ERR bytecode is not accepted: send the source of the script"};

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text/format.h"
 #include "redis/replies/replies.h"
 #include "redis/server.h"
 
@@ -27,9 +28,9 @@ bool is_client_name(std::string_view name) {
 }
 
 std::string bad_client_name(const std::string& what) {
-  return "ERR " + what +
-         " cannot contain spaces, newlines or special characters, and is limited to " +
-         std::to_string(kNameBytesMax) + " bytes.";
+  return formatted(
+      "ERR {} cannot contain spaces, newlines or special characters, and is limited to {} bytes.",
+      what, kNameBytesMax);
 }
 
 /// The user name that clients send if they only have a password.
@@ -113,7 +114,7 @@ void set_name(std::string_view name, Session& session, ReplyWriter& reply) {
 
 std::string unknown_command(std::string_view name) {
   const std::string_view advice = advice_for_unknown(name);
-  return "ERR unknown command " + quoted(name) + (advice.empty() ? "" : ": ") + std::string(advice);
+  return formatted("ERR unknown command {}{}{}", quoted(name), advice.empty() ? "" : ": ", advice);
 }
 
 std::string unknown_subcommand(std::string_view name) {

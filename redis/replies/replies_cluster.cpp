@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "redis/replies/replies.h"
 #include "redis/server.h"
@@ -94,12 +95,12 @@ std::string node_line(const NodeView& view, const Place& place, const std::strin
   std::string flags = place.member->id == view.self ? "myself," : "";
   flags += place.leads ? "master" : "slave";
   flags += place.member->alive ? "" : ",fail";
-  std::string line = place.name + " " + redirect_address(place.address) + "@" +
-                     std::to_string(peer ? peer->port : 0) + " " + flags + " ";
+  std::string line = formatted("{} {}@{} {} ", place.name, redirect_address(place.address),
+                               peer ? peer->port : 0, flags);
   line += place.leads || master.empty() ? "-" : master;
-  line += " 0 0 " + std::to_string(view.term);
+  line += formatted(" 0 0 {}", view.term);
   line += place.member->alive ? " connected" : " disconnected";
-  return line + (place.leads ? " 0-" + std::to_string(kSlots - 1) : "") + "\n";
+  return line + (place.leads ? formatted(" 0-{}", kSlots - 1) : "") + "\n";
 }
 
 std::string node_lines(const NodeView& view, const std::vector<Place>& all) {
@@ -118,11 +119,17 @@ std::string cluster_info(const NodeView& view) {
   const bool led = is_led(all);
   const std::string slots = std::to_string(led ? kSlots : 0);
   const std::string term = std::to_string(view.term);
-  return std::string("cluster_state:") + (led ? "ok" : "fail") +
-         "\r\ncluster_slots_assigned:" + slots + "\r\ncluster_slots_ok:" + slots +
-         "\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:" +
-         std::to_string(all.size()) + "\r\ncluster_size:" + (led ? "1" : "0") +
-         "\r\ncluster_current_epoch:" + term + "\r\ncluster_my_epoch:" + term + "\r\n";
+  return formatted(
+      "cluster_state:{}\r\n"
+      "cluster_slots_assigned:{}\r\n"
+      "cluster_slots_ok:{}\r\n"
+      "cluster_slots_pfail:0\r\n"
+      "cluster_slots_fail:0\r\n"
+      "cluster_known_nodes:{}\r\n"
+      "cluster_size:{}\r\n"
+      "cluster_current_epoch:{}\r\n"
+      "cluster_my_epoch:{}\r\n",
+      led ? "ok" : "fail", slots, slots, all.size(), led ? "1" : "0", term, term);
 }
 
 /// CRC-16/XMODEM.
@@ -150,11 +157,11 @@ std::string node_name(std::uint64_t cluster_id, MemberId member) {
 }
 
 std::string redirect_address(const Address& address) {
-  return address.host + ":" + std::to_string(address.port);
+  return formatted("{}:{}", address.host, address.port);
 }
 
 std::string moved_text(std::uint16_t slot, const Address& address) {
-  return "MOVED " + std::to_string(slot) + " " + redirect_address(address);
+  return formatted("MOVED {} {}", slot, redirect_address(address));
 }
 
 std::uint16_t key_slot(std::string_view key) {

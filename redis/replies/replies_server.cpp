@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "redis/replies/replies.h"
 #include "redis/server.h"
 
@@ -55,9 +56,9 @@ std::string replication_lines(const Server&, const NodeView& view) {
     std::string lines = line("role", "master") + line("connected_slaves", replicas.size());
     for (std::size_t i = 0; i < replicas.size(); ++i) {
       const Replica& replica = replicas[i];
-      lines += line("slave" + std::to_string(i),
-                    "ip=" + replica.address.host + ",port=" + std::to_string(replica.address.port) +
-                        ",state=online,offset=" + std::to_string(replica.applied_index));
+      lines += line(formatted("slave{}", i),
+                    formatted("ip={},port={},state=online,offset={}", replica.address.host,
+                              replica.address.port, replica.applied_index));
     }
     return lines + applied;
   }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "replica/health/space.h"
 
 namespace ticketd::replica {
@@ -165,9 +166,9 @@ void Health::log_why_it_stays(raft::Time now) {
       std::ranges::find_if(kCausesOfHandover, [&](Trouble each) { return has(each, now); });
   if (trouble == kCausesOfHandover.end()) return logged_stay_.clear();
   const std::string line =
-      fmt::format("keeping leadership despite {}: {}", in_words(*trouble),
-                  must_wait(*trouble, now) ? "the last handover was too recent"
-                                           : "no other voter would do much better");
+      formatted("keeping leadership despite {}: {}", in_words(*trouble),
+                must_wait(*trouble, now) ? "the last handover was too recent"
+                                         : "no other voter would do much better");
   if (std::exchange(logged_stay_, line) != line) logger::debug("{}", line);
 }
 

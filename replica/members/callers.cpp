@@ -1,11 +1,10 @@
 #include "replica/members/callers.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <cstddef>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 
 namespace ticketd::replica {
 namespace {
@@ -20,7 +19,7 @@ bool may_have_changes(const net::Hello& hello) {
 constexpr std::string_view kRestart = ", and restart the empty nodes";
 
 std::string objection_to(const net::Hello& hello) {
-  return fmt::format(
+  return formatted(
       "its node {0} has called from {1}, and a new cluster would repeat its numbers. If most of "
       "its "
       "voters are lost, run `ticketd recover --forward clock` there. Then add {1} to the --cluster "
@@ -42,7 +41,7 @@ void Callers::greeted(const net::Hello& hello) {
 
 void Callers::probed(const net::Prober& prober) {
   last_prober_ = escaped(prober.address);
-  member_ = fmt::format(
+  member_ = formatted(
       "its member at {0} has called, and a new cluster would repeat its numbers. Add {0} to the "
       "--cluster list. To start over anyway, stop that cluster{1}",
       last_prober_, kRestart);
@@ -53,7 +52,7 @@ void Callers::mismatched(const std::string& caller) {
   quiet_for_.reset();
   // A listed node with the wrong key seems silent, and the verdict names it.
   if (!complete_for_ || !member_.empty()) return;
-  member_ = fmt::format(
+  member_ = formatted(
       "a caller from {} may be its member. Give the empty nodes the key or the certificate of that "
       "cluster. If there is none, stop the caller{}",
       caller, kRestart);
@@ -90,7 +89,7 @@ Verdict Callers::review(Verdict verdict, const ListedNode& node,
   }
   if (is_quiet && (!founds || complete_for_ >= listen_time_)) return verdict;
   return {Act::kWait,
-          fmt::format("{} ms, to listen for members of an existing cluster", listen_time_ / 1'000)};
+          formatted("{} ms, to listen for members of an existing cluster", listen_time_ / 1'000)};
 }
 
 bool is_objection(std::string_view reason) { return reason.starts_with(kObjects); }

@@ -1,11 +1,10 @@
 #include "replica/members/fence_text.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 
 #include "base/check.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "replica/members/lineage.h"
 
@@ -17,7 +16,7 @@ using fence::Stop;
 std::string describe_other(std::uint64_t cluster_id, const OtherCluster& other) {
   const std::string at = escaped(other.address);
   if (other.id != 0 && !have_same_origin(other.id, cluster_id)) {
-    return "an unrelated cluster at " + at + " (on the --cluster list, or given to `join`)";
+    return formatted("an unrelated cluster at {} (on the --cluster list, or given to `join`)", at);
   }
   if (!may_be_later(other.id, cluster_id) && other.id != 0) {
     return "an older cluster with the same data at " + at;
@@ -36,19 +35,19 @@ std::string compare_changes(const OtherCluster& other, const fence::Mark& own) {
     // A node of 1.3.0 counts as being one entry ahead.
     const fence::Mark& accepted = other.accepted->mark;
     const bool is_certain = other.seen->is_after({accepted.term, accepted.index + 1});
-    theirs = fmt::format("That cluster {} changes after log index {} that this one lacks",
-                         is_certain ? "has" : "may have", accepted.index.value);
+    theirs = formatted("That cluster {} changes after log index {} that this one lacks",
+                       is_certain ? "has" : "may have", accepted.index.value);
   }
   if (!other.has_ours) return theirs + ", and lacks changes of this one.";
   if (!own.is_after(*other.has_ours)) return theirs + ", and has accepted all changes of this one.";
-  return fmt::format("{}, and lacks the changes of this one after log index {}.", theirs,
-                     other.has_ours->index.value);
+  return formatted("{}, and lacks the changes of this one after log index {}.", theirs,
+                   other.has_ours->index.value);
 }
 
 std::string describe_fence(std::uint64_t cluster_id, const net::FenceReport& report) {
   ENSURE(report.stop() != Stop::kNothing);
   const OtherCluster& other = *std::ranges::max_element(report.others, {}, &OtherCluster::stop);
-  return fmt::format(
+  return formatted(
       "fenced: {}, because this cluster has met {}. {} If your applications use this cluster, run "
       "`ticketd keep` here, which stops the other. Otherwise run `ticketd backup FILE`, stop all "
       "nodes of this cluster, and on each run `ticketd drop` and `ticketd join {} --id ID`",
@@ -60,18 +59,18 @@ std::string describe_fence(std::uint64_t cluster_id, const net::FenceReport& rep
 
 std::string describe_marks(const OtherCluster& other) {
   const auto text = [](const fence::Mark& mark) {
-    return fmt::format("index {} of term {} after {} keeps", mark.index.value, mark.term.value,
-                       mark.keeps);
+    return formatted("index {} of term {} after {} keeps", mark.index.value, mark.term.value,
+                     mark.keeps);
   };
   const Stop stop = other.stop();
-  return fmt::format(
-      "cluster {} at {} was seen at {}, and is accepted {}{}: that stops {}", hex(other.id),
-      escaped(other.address), other.seen ? text(*other.seen) : "no mark",
-      other.accepted ? "up to " + text(other.accepted->mark) : "nowhere",
-      other.accepted && other.accepted->has_jumped ? " with a jump to the clock" : "",
-      stop == Stop::kNothing  ? "nothing"
-      : stop == Stop::kSeries ? "the series"
-                              : "everything");
+  return formatted("cluster {} at {} was seen at {}, and is accepted {}{}: that stops {}",
+                   hex(other.id), escaped(other.address),
+                   other.seen ? text(*other.seen) : "no mark",
+                   other.accepted ? "up to " + text(other.accepted->mark) : "nowhere",
+                   other.accepted && other.accepted->has_jumped ? " with a jump to the clock" : "",
+                   stop == Stop::kNothing  ? "nothing"
+                   : stop == Stop::kSeries ? "the series"
+                                           : "everything");
 }
 
 }  // namespace ticketd::replica

@@ -6,6 +6,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "replica/health/space.h"
 
 namespace ticketd::replica {
@@ -50,7 +51,7 @@ std::string FormatUpgrades::obstacle_to(raft::LogFormat format) const {
   if (std::string lack = any_lack_of_space(context_, peers_); !lack.empty()) return lack;
   for (const raft::Member& member : context_.members().members()) {
     if (member.id == context_.self()) continue;
-    const std::string node = "node " + std::to_string(member.id.node.value);
+    const std::string node = formatted("node {}", member.id.node.value);
     const net::MemberStatus* status = peers_.book().status(member.id);
     // A member that is down may return with a different release.
     if (status == nullptr || !peers_.is_present(member.id)) {
@@ -59,9 +60,9 @@ std::string FormatUpgrades::obstacle_to(raft::LogFormat format) const {
              "the cluster, then try again";
     }
     if (status->newest_format < format) {
-      return node + " runs " + status->version + ", which only reads log formats up to " +
-             std::to_string(status->newest_format) + ", not " + std::to_string(format) +
-             ": upgrade it first";
+      return formatted(
+          "{} runs {}, which only reads log formats up to {}, not {}: upgrade it first", node,
+          status->version, status->newest_format, format);
     }
   }
   return {};
@@ -104,7 +105,7 @@ void FormatUpgrades::warn_of_old_program(raft::MemberId member,
 
 std::optional<net::ErrorReply> FormatUpgrades::activate_for_majority(raft::LogFormat format) {
   if (context_.committed_members().log_format() >= format) return std::nullopt;
-  const std::string name = "log format " + std::to_string(format);
+  const std::string name = formatted("log format {}", format);
   const auto can_read = [&](const raft::Member& member) {
     if (member.id == context_.self()) return member.voter;
     const net::MemberStatus* status = peers_.book().status(member.id);
@@ -114,7 +115,8 @@ std::optional<net::ErrorReply> FormatUpgrades::activate_for_majority(raft::LogFo
   const raft::Configuration& members = context_.members();
   if (context_.options.newest_format < format ||
       std::cmp_less(std::ranges::count_if(members.members(), can_read), members.quorum_size())) {
-    return error(Reason::kRefused, "this needs " + name + ": upgrade a majority of the voters");
+    return error(Reason::kRefused,
+                 formatted("this needs {}: upgrade a majority of the voters", name));
   }
   if (std::string lack = lack_of_space(); !lack.empty()) return error(Reason::kNoSpace, lack);
   if (members.log_format() < format && context_.node.raise_log_format(context_.now(), format)) {
@@ -127,7 +129,7 @@ std::optional<net::ErrorReply> FormatUpgrades::activate_for_majority(raft::LogFo
 void FormatUpgrades::answer(const net::UpgradeCall&, const net::Responder& respond) {
   if (auto refusal = leader_.not_leading()) return respond(*refusal);
   const raft::LogFormat format = context_.options.newest_format;
-  const std::string name = "log format " + std::to_string(format);
+  const std::string name = formatted("log format {}", format);
   if (context_.committed_members().log_format() >= format) {
     return respond(net::DoneReply{name + " is already active"});
   }

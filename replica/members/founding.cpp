@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::replica {
 
 namespace {
@@ -33,7 +35,8 @@ class View {
   std::optional<std::string> duplicates() const {
     for (std::size_t i = 0; i < size(); ++i) {
       for (std::size_t j = i + 1; j < size(); ++j) {
-        if (process(i) && process(i) == process(j)) return address(i) + " and " + address(j);
+        if (process(i) && process(i) == process(j))
+          return formatted("{} and {}", address(i), address(j));
       }
     }
     return std::nullopt;
@@ -120,7 +123,7 @@ std::optional<std::string> in_two_clusters(const View& view,
                                            const std::vector<std::size_t>& members) {
   for (const std::size_t i : members) {
     if (view.answer(i)->cluster_id == view.answer(members.front())->cluster_id) continue;
-    return view.address(members.front()) + " and " + view.address(i);
+    return formatted("{} and {}", view.address(members.front()), view.address(i));
   }
   return std::nullopt;
 }
@@ -129,9 +132,10 @@ std::optional<std::string> in_two_clusters(const View& view,
 /// balancer. If those nodes did not wait, each would bootstrap its own cluster or replace another
 /// member.
 Verdict wait_for_own_address(const View& view, std::size_t place) {
-  return wait_for("a --cluster list that names each node: " + view.address(place) +
-                  " leads to more than one node (" + view.shared(place) +
-                  "); start all nodes with a list that has a separate address for each");
+  return wait_for(
+      formatted("a --cluster list that names each node: {} leads to more than one node ({}); start "
+                "all nodes with a list that has a separate address for each",
+                view.address(place), view.shared(place)));
 }
 
 Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place) {
@@ -141,9 +145,10 @@ Verdict decide_empty(const ListedNode& node, const View& view, std::size_t place
     if (members.empty()) continue;
     const auto two = state == State::kClosed ? std::nullopt : in_two_clusters(view, members);
     if (!two) return join_one_of(view, members, place);
-    return wait_for("a conflict to be resolved: " + *two +
-                    " belong to different clusters; compare them, then run `ticketd drop` on the "
-                    "node whose data you want to discard");
+    return wait_for(
+        formatted("a conflict to be resolved: {} belong to different clusters; compare them, then "
+                  "run `ticketd drop` on the node whose data you want to discard",
+                  *two));
   }
   if (const auto other = view.one_of_another_list()) {
     return wait_for(view.address(*other) +
@@ -206,15 +211,17 @@ Verdict decide_by_list(const ListedNode& node, const std::vector<ProbeResult>& r
   if (node.self.state == State::kClosed && node.has_new_list) return {Act::kForget};
   const View view(node, results);
   if (const auto duplicates = view.duplicates()) {
-    return {Act::kRefuse, "--cluster: " + *duplicates + " are the same node; list each node once"};
+    return {Act::kRefuse,
+            formatted("--cluster: {} are the same node; list each node once", *duplicates)};
   }
   const std::optional<std::size_t> place = view.own_place();
   if (!place) {
     if (const auto shared = view.shared_one()) return wait_for_own_address(view, *shared);
     const auto silent = view.silent_one();
-    return wait_for("this node to find itself on the --cluster list" +
-                    (silent ? "; no answer from " + view.silent(*silent) : std::string()) +
-                    "; if this node cannot reach its own address, set it with --advertise-peer");
+    return wait_for(
+        formatted("this node to find itself on the --cluster list{}; if this node cannot reach its "
+                  "own address, set it with --advertise-peer",
+                  silent ? "; no answer from " + view.silent(*silent) : std::string()));
   }
   switch (node.self.state) {
     case State::kEmpty:
@@ -268,8 +275,10 @@ std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
     const std::vector<std::string>& founders = configuration.founders();
     const std::uint64_t place = call.node.value;
     if (place == 0 || place > founders.size() || founders[place - 1] != call.addresses.peer) {
-      return "this cluster is still waiting for its initial members, and " + call.addresses.peer +
-             " is not an initial member; try again once they have all joined";
+      return formatted(
+          "this cluster is still waiting for its initial members, and {} is not an initial member; "
+          "try again once they have all joined",
+          call.addresses.peer);
     }
     if (call.learner)
       return "an initial member of a new cluster must join as a voter, not as a learner";
@@ -284,8 +293,9 @@ std::string obstacle_to_joining(const raft::Node& leader, raft::Time now,
         return follower.id == before->id && follower.last_heard &&
                *follower.last_heard < leader.options().election_timeout_max;
       });
-  return lives ? "member " + std::to_string(call.node.value) + " at " + before->addresses.peer +
-                     " is alive: stop it, or use a different address for this node"
+  return lives ? formatted(
+                     "member {} at {} is alive: stop it, or use a different address for this node",
+                     call.node.value, before->addresses.peer)
                : std::string();
 }
 
@@ -303,9 +313,8 @@ std::string why_closed(const raft::Configuration& configuration,
     here += is_here ? 1U : 0U;
     if (!is_here) missing += (missing.empty() ? "" : ", ") + founders[i];
   }
-  return std::to_string(here) + " of " + std::to_string(founders.size()) +
-         " initial members have joined; waiting for " +
-         (missing.empty() ? "all of them to store the configuration" : missing);
+  return formatted("{} of {} initial members have joined; waiting for {}", here, founders.size(),
+                   missing.empty() ? "all of them to store the configuration" : missing);
 }
 
 }  // namespace ticketd::replica

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "replica/members/founding.h"
 
 namespace ticketd::replica {
@@ -30,24 +31,25 @@ std::string fault_of(const net::JoinCall& call, const raft::Configuration& confi
   if (!parse_address(call.addresses.peer)) return "the joiner's peer address is not HOST:PORT";
   for (const raft::FrontEnd& front_end : call.addresses.front_ends) {
     if (!parse_address(front_end.address)) {
-      return "the joiner's " + front_end.name + " address is not HOST:PORT";
+      return formatted("the joiner's {} address is not HOST:PORT", front_end.name);
     }
   }
   const raft::Member* known = configuration.find_node(call.node);
   if (call.is_member && (known == nullptr || known->join_token != call.join_token)) {
-    return "node " + std::to_string(call.node.value) + " was removed";
+    return formatted("node {} was removed", call.node.value);
   }
   if (call.newest_format < configuration.log_format()) {
-    return "this cluster uses log format " + std::to_string(configuration.log_format()) +
-           ", but the joiner's ticketd only reads formats up to " +
-           std::to_string(call.newest_format) +
-           "; start it with the version of ticketd that the members run";
+    return formatted(
+        "this cluster uses log format {}, but the joiner's ticketd only reads formats up to {}; "
+        "start it with the version of ticketd that the members run",
+        configuration.log_format(), call.newest_format);
   }
   for (const raft::Member& member : configuration.members()) {
     if (member.addresses.peer == call.addresses.peer && member.id.node != call.node) {
-      return "the peer address " + call.addresses.peer + " belongs to member " +
-             std::to_string(member.id.node.value) +
-             "; give the joiner another --raft-port or --advertise";
+      return formatted(
+          "the peer address {} belongs to member {}; give the joiner another --raft-port or "
+          "--advertise",
+          call.addresses.peer, member.id.node.value);
     }
   }
   return {};
@@ -193,9 +195,8 @@ void Membership::remove(raft::MemberId member, raft::Index expected,
   const auto is_gone = [this, member] {
     return context_.committed_members().find(member) == nullptr;
   };
-  waits_.confirm(proposed->index, is_gone,
-                 "node " + std::to_string(member.node.value) + " was removed", "the removal",
-                 context_.options.request_timeout, respond);
+  waits_.confirm(proposed->index, is_gone, formatted("node {} was removed", member.node.value),
+                 "the removal", context_.options.request_timeout, respond);
 }
 
 void Membership::answer(const net::TransferCall& call, const net::Responder& respond) {
@@ -209,16 +210,17 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
     if (member->id == context_.self()) {
       context_.node.appoint();
       return respond(
-          net::DoneReply{"node " + std::to_string(call.target->value) + " is already the leader"});
+          net::DoneReply{formatted("node {} is already the leader", call.target->value)});
     }
     target = member->id;
   }
   const auto chosen = context_.node.transfer_leadership(context_.now(), target, true);
   if (!chosen && chosen.error() == raft::Refusal::kNoLiveQuorum) {
-    const std::string whom =
-        target ? "node " + std::to_string(target->node.value) : "any other voter";
-    return respond(error(Reason::kRefused, "the leader cannot reach " + whom +
-                                               "; `ticketd status` shows which members are up"));
+    const std::string whom = target ? formatted("node {}", target->node.value) : "any other voter";
+    return respond(
+        error(Reason::kRefused,
+              formatted("the leader cannot reach {}; `ticketd status` shows which members are up",
+                        whom)));
   }
   if (!chosen) {
     return respond(leader_.refusal(chosen.error(), target ? target->node : context_.self().node));
@@ -228,15 +230,14 @@ void Membership::answer(const net::TransferCall& call, const net::Responder& res
       [this, respond] {
         const auto leader = context_.node.leader();
         if (context_.host.leads() || !leader) return false;
-        respond(
-            net::DoneReply{"node " + std::to_string(leader->node.value) + " is now the leader"});
+        respond(net::DoneReply{formatted("node {} is now the leader", leader->node.value)});
         return true;
       },
       2 * (context_.options.raft.election_timeout_max + context_.node.margin(*chosen)),
       [respond, node = chosen->node] {
-        respond(error(Reason::kBusy, "node " + std::to_string(node.value) +
-                                         " did not take over in time; check with `ticketd status` "
-                                         "that it is alive and up to date"));
+        respond(error(Reason::kBusy, formatted("node {} did not take over in time; check with "
+                                               "`ticketd status` that it is alive and up to date",
+                                               node.value)));
       });
 }
 
@@ -256,10 +257,10 @@ void Membership::await_voter(raft::NodeId node, const std::string& address,
   if (waits_.refuse(respond)) return;
   const raft::Member* waiting = context_.members().find_node(node);
   if (waiting == nullptr || !is_named(peers_.book().addresses(*waiting).peer, address)) {
-    return respond(error(Reason::kRefused, "no node is waiting to join at " + address +
-                                               "; start it with: ticketd join " +
-                                               context_.options.addresses.peer + " --id " +
-                                               std::to_string(node.value)));
+    return respond(
+        error(Reason::kRefused,
+              formatted("no node is waiting to join at {}; start it with: ticketd join {} --id {}",
+                        address, context_.options.addresses.peer, node.value)));
   }
   const raft::MemberId id = waiting->id;
   if (waiting->stays_learner()) {
@@ -274,7 +275,7 @@ void Membership::await_voter(raft::NodeId node, const std::string& address,
       [this, done, id] {
         const raft::Member* member = context_.committed_members().find(id);
         if (member == nullptr || !member->voter) return false;
-        done(net::DoneReply{"node " + std::to_string(id.node.value) + " is a voter"});
+        done(net::DoneReply{formatted("node {} is a voter", id.node.value)});
         return true;
       },
       context_.options.request_timeout, [] {});
@@ -283,8 +284,8 @@ void Membership::await_voter(raft::NodeId node, const std::string& address,
 std::optional<net::ErrorReply> Membership::outdated(raft::Index expected) const {
   const raft::Index newest = context_.node.configuration().index;
   if (expected == raft::Index(0) || expected == newest) return std::nullopt;
-  return error(Reason::kRefused, "configuration changed since " + std::to_string(expected.value) +
-                                     " (latest is " + std::to_string(newest.value) + ")");
+  return error(Reason::kRefused, formatted("configuration changed since {} (latest is {})",
+                                           expected.value, newest.value));
 }
 
 void Membership::remove_server(raft::NodeId node, const std::string& address, raft::Index expected,
@@ -296,8 +297,8 @@ void Membership::remove_server(raft::NodeId node, const std::string& address, ra
   if (member == nullptr) return respond(leader_.refusal(raft::Refusal::kNoSuchMember, node));
   const std::string& shown = peers_.book().addresses(*member).peer;
   if (!address.empty() && !is_named(shown, address)) {
-    return respond(error(Reason::kRefused, "member " + std::to_string(node.value) + " is at " +
-                                               shown + ", not at " + address));
+    return respond(error(Reason::kRefused,
+                         formatted("member {} is at {}, not at {}", node.value, shown, address)));
   }
   begin_removal(*member, expected, respond);
   context_.host.wake();
@@ -323,8 +324,8 @@ void Membership::ask_to_vote() const {
 std::string Membership::progress() const {
   const auto leader = context_.node.leader();
   if (!leader) {
-    return "waiting for the leader to connect to " + context_.options.addresses.peer +
-           (peers_.why_unreachable().empty() ? "" : ": " + peers_.why_unreachable());
+    return formatted("waiting for the leader to connect to {}{}", context_.options.addresses.peer,
+                     peers_.why_unreachable().empty() ? "" : ": " + peers_.why_unreachable());
   }
   if (context_.members().is_voter(context_.self())) {
     return "waiting for the promotion to a voter to be committed";
@@ -332,13 +333,13 @@ std::string Membership::progress() const {
   const raft::Member* self = context_.members().find(context_.self());
   if (self == nullptr || self->stays_learner()) {
     const net::MemberStatus* status = peers_.book().status(*leader);
-    return "waiting to catch up with the leader: this node has applied entry " +
-           std::to_string(context_.host.state().position().index.value) +
-           (status != nullptr ? " of " + std::to_string(status->applied_index.value) : "");
+    return formatted("waiting to catch up with the leader: this node has applied entry {}{}",
+                     context_.host.state().position().index.value,
+                     status != nullptr ? formatted(" of {}", status->applied_index.value) : "");
   }
-  return "waiting to be promoted to a voter: this node's log ends at index " +
-         std::to_string(context_.node.last_index().value) + "; the commit index is " +
-         std::to_string(context_.node.commit_index().value);
+  return formatted(
+      "waiting to be promoted to a voter: this node's log ends at index {}; the commit index is {}",
+      context_.node.last_index().value, context_.node.commit_index().value);
 }
 
 /// Returns true if this node is a permanent learner and lacks only entries that are in flight.

@@ -6,6 +6,7 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "replica/members/founding.h"
 
 namespace ticketd::replica {
@@ -26,23 +27,23 @@ std::string why_other_cluster_counts(const net::Hello& hello, raft::MemberId sel
   const bool founder = own.members().size() == 1 && self.incarnation == raft::Incarnation(1);
   const std::vector<std::string>& list = own.founders();
   const bool listed = std::ranges::contains(list, hello.addresses.peer);
-  const std::string counts = "cluster " + std::to_string(hello.cluster_id) + " lists node " +
-                             std::to_string(self.node.value) + " at this address as a member";
+  const std::string counts = formatted("cluster {} lists node {} at this address as a member",
+                                       hello.cluster_id, self.node.value);
   // If our cluster has never accepted requests, give it up: only the caller's cluster can have
   // issued numbers. But if the caller is on our --cluster list and `founder` is false, leave the
   // decision to decide_by_list().
   if (state_of(own, self, false) == net::Probed::State::kClosed && (founder || !listed)) {
-    return counts +
-           ", but the data here belongs to a different cluster, which has never accepted requests. "
-           "Start all nodes with a --cluster list that contains " +
-           hello.addresses.peer;
+    return formatted(
+        "{}, but the data here belongs to a different cluster, which has never accepted requests. "
+        "Start all nodes with a --cluster list that contains {}",
+        counts, hello.addresses.peer);
   }
   if (!founder) return {};
-  return counts +
-         ", but the data here belongs to a new cluster, perhaps because a volume was lost. Running "
-         "both clusters would issue tickets twice: compare them, and unless clients have used this "
-         "one, run `ticketd drop` on this directory, then `ticketd join " +
-         hello.addresses.peer + " --replace --id " + std::to_string(self.node.value) + "`";
+  return formatted(
+      "{}, but the data here belongs to a new cluster, perhaps because a volume was lost. Running "
+      "both clusters would issue tickets twice: compare them, and unless clients have used this "
+      "one, run `ticketd drop` on this directory, then `ticketd join {} --replace --id {}`",
+      counts, hello.addresses.peer, self.node.value);
 }
 
 }  // namespace
@@ -97,10 +98,9 @@ std::optional<net::Refused> Peers::check_hello(const net::Hello& hello) {
   if (!refused && hello.log_format > context_.options.newest_format) {
     context_.end(
         End::kOutdated,
-        "this cluster uses log format " + std::to_string(hello.log_format) +
-            ", but this ticketd only reads formats up to " +
-            std::to_string(context_.options.newest_format) +
-            ". Keep the data directory, and start the newer ticketd that the other members run");
+        formatted("this cluster uses log format {}, but this ticketd only reads formats up to {}. "
+                  "Keep the data directory, and start the newer ticketd that the other members run",
+                  hello.log_format, context_.options.newest_format));
   }
   // Ignore addresses that arrive on a bulk connection, because the connection may date from before
   // the member restarted at a new address.
@@ -196,11 +196,10 @@ void Peers::learn_about_self(const net::StatusReply& status) {
     return;
   }
   const bool news = unreachable_.empty();
-  unreachable_ = "member " + std::to_string(status.self.node.value) +
-                 " cannot connect to this node at " + self->member.addresses.peer + " (" +
-                 self->unreachable +
-                 "); restart this node with an address that the other members can reach: "
-                 "--advertise HOST or --advertise-peer HOST:PORT";
+  unreachable_ = formatted(
+      "member {} cannot connect to this node at {} ({}); restart this node with an address that "
+      "the other members can reach: --advertise HOST or --advertise-peer HOST:PORT",
+      status.self.node.value, self->member.addresses.peer, self->unreachable);
   if (news) logger::warn("{}", unreachable_);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "replica/health/space.h"
 
@@ -48,8 +49,8 @@ std::string Report::why_behind(const raft::FollowerStatus& follower) const {
   if (follower.state == raft::ReplicationState::kSnapshot) return "is receiving a snapshot";
   const auto lag = follower_lags_.find(follower.id);
   if (const auto since = lag == follower_lags_.end() ? std::nullopt : lag->second.behind_since()) {
-    return "has been behind for " + span((context_.now() - *since) / 1'000'000) +
-           " (check its disk and network)";
+    return formatted("has been behind for {} (check its disk and network)",
+                     span((context_.now() - *since) / 1'000'000));
   }
   // Without this, a follower whose disk hangs would count for a while after each election.
   return follower.match_index.value == 0 ? "has not confirmed an entry to this leader yet" : "";
@@ -185,9 +186,8 @@ void Report::watch_followers(raft::Time now) {
       std::vector<LogEvent::Field> fields{{"peer", node}};
       if (is_known) fields.push_back({"entries", lag});
       const LogEvent event("member_behind", std::move(fields));
-      logger::info(
-          "member {} {}", node,
-          is_slow ? why_behind(follower) : "is " + std::to_string(lag) + " entries behind");
+      logger::info("member {} {}", node,
+                   is_slow ? why_behind(follower) : formatted("is {} entries behind", lag));
     } else if (!is_slow && lag < kBehindMax / 2 && behind_.erase(follower.id) > 0) {
       const LogEvent event("member_caught_up", {{"peer", node}});
       logger::info("member {} has caught up", node);

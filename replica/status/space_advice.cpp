@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "base/text/format.h"
+
 namespace ticketd::replica {
 namespace {
 
@@ -12,9 +14,9 @@ constexpr std::uint64_t kLeastMegabytes = 10;
 constexpr std::uint64_t kReservePart = 10;
 constexpr std::uint64_t kGoodPart = 5;
 
-std::string megabytes(std::uint64_t bytes) { return std::to_string(bytes >> 20) + " MB"; }
+std::string megabytes(std::uint64_t bytes) { return formatted("{} MB", bytes >> 20); }
 
-std::string option(std::uint64_t bytes) { return "--db-size " + std::to_string(bytes >> 20); }
+std::string option(std::uint64_t bytes) { return formatted("--db-size {}", bytes >> 20); }
 
 /// Returns a value for --db-size that is larger than the node's current data, and still fits on the
 /// disk next to the journal and the snapshots. Returns 0 if there is no such value.
@@ -31,32 +33,38 @@ bool fits_into(std::uint64_t used_bytes, std::uint64_t map_bytes) {
 }
 
 std::string lack_of_space(raft::NodeId voter, bool disk_short) {
-  const std::string node = "node " + std::to_string(voter.value);
+  const std::string node = formatted("node {}", voter.value);
   if (disk_short) {
-    return "the disk of " + node + " is nearly full: free some space, or check the log of " + node +
-           " to see whether a smaller --db-size would help";
+    return formatted(
+        "the disk of {} is nearly full: free some space, or check the log of {} to see whether a "
+        "smaller --db-size would help",
+        node, node);
   }
-  return "the database of " + node +
-         " has nearly reached --db-size: restart the nodes with a larger --db-size";
+  return formatted(
+      "the database of {} has nearly reached --db-size: restart the nodes with a larger --db-size",
+      node);
 }
 
 std::string space_warning(const store::SpaceReport& space) {
   const bool low = space.low || space.full;
   if (!low && !space.disk_short) return {};
   if (!space.disk_short) {
-    return "issuing no tickets: " + megabytes(space.used_bytes) + " of " + option(space.map_bytes) +
-           " is used. Restart the nodes with a larger --db-size";
+    return formatted(
+        "issuing no tickets: {} of {} is used. Restart the nodes with a larger --db-size",
+        megabytes(space.used_bytes), option(space.map_bytes));
   }
   const std::string reserve = megabytes(space.map_bytes / kReservePart);
   const std::string left =
-      "the disk has " + megabytes(space.free_bytes) + " of space left for the data";
+      formatted("the disk has {} of space left for the data", megabytes(space.free_bytes));
   const std::uint64_t fitting = fitting_map(space);
-  return (low ? "issuing no tickets: " + left + ". The node keeps " + reserve +
-                    " in reserve (a tenth of " + option(space.map_bytes) + ")"
-              : left + ", which is too little for " + option(space.map_bytes) +
-                    "; no more tickets will be issued once the free space falls below " + reserve) +
-         ". Free up disk space" +
-         (fitting == 0 ? "" : ", or restart this node with " + option(fitting));
+  return formatted(
+      "{}. Free up disk space{}",
+      low ? formatted("issuing no tickets: {}. The node keeps {} in reserve (a tenth of {})", left,
+                      reserve, option(space.map_bytes))
+          : formatted("{}, which is too little for {}; no more tickets will be issued once the "
+                      "free space falls below {}",
+                      left, option(space.map_bytes), reserve),
+      fitting == 0 ? "" : ", or restart this node with " + option(fitting));
 }
 
 std::string SpaceWatch::new_warning(const store::SpaceReport& space) {

@@ -11,6 +11,7 @@
 #include "base/log/logger.h"
 #include "base/random_id.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
 #include "services/ticket/command.h"
@@ -25,9 +26,10 @@ namespace {
 
 Error in_use(const std::string& path) {
   const auto holder = store::DirectoryLock::holder(path);
-  const std::string by = holder ? "process " + std::to_string(holder->pid) : "another process";
-  return {"the data directory " + path + " is in use by " + by +
-          "; stop it, or choose another directory with --path"};
+  const std::string by = holder ? formatted("process {}", holder->pid) : "another process";
+  return {formatted(
+      "the data directory {} is in use by {}; stop it, or choose another directory with --path",
+      path, by)};
 }
 
 Result<store::DirectoryLock> take(const std::string& path) {
@@ -131,24 +133,27 @@ Error no_database(const Begin& begin) {
 }
 
 std::string describe_removal(const std::string& path) {
-  return "this node was removed from the cluster, so its data cannot serve again. To add it again, "
-         "run `ticketd drop --path " +
-         shell_quoted(path) + "`, and then its `join` line, or its start with --cluster";
+  return formatted(
+      "this node was removed from the cluster, so its data cannot serve again. To add it again, "
+      "run `ticketd drop --path {}`, and then its `join` line, or its start with --cluster",
+      shell_quoted(path));
 }
 
 Status check_identity(const store::Opened& opened, const std::string& path, const Begin& begin) {
   if (begin.how == Begin::How::kRejoin || begin.how == Begin::How::kByList) return {};
   const raft::NodeId held = opened.identity->node;
   if (held != begin.node) {
-    return Error{"the data directory " + path + " holds node " + number(held) + ", not node " +
-                 number(begin.node) +
-                 ": choose another --path, or add --force to destroy the existing data"};
+    return Error{
+        formatted("the data directory {} holds node {}, not node {}: choose another --path, or add "
+                  "--force to destroy the existing data",
+                  path, number(held), number(begin.node))};
   }
   const bool is_member = replica::standing_of(opened) == replica::Standing::kMember;
   if (begin.learner && is_member && !stays_learner(opened)) {
-    return Error{"node " + number(held) +
-                 " is a voter, and cannot become a learner directly: run `ticketd leave`, then "
-                 "join again"};
+    return Error{
+        formatted("node {} is a voter, and cannot become a learner directly: run `ticketd leave`, "
+                  "then join again",
+                  number(held))};
   }
   logger::info("{} already contains node {}: resuming it", path, held.value);
   return {};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <asio/ip/address.hpp>
 
+#include "base/text/format.h"
+
 namespace ticketd::server {
 
 namespace {
@@ -28,8 +30,9 @@ Status check(const NodeOptions& options, const std::optional<Address>& own, cons
   if (!any_address(host)) {
     return {};
   }
-  return Error{std::string(who) + " cannot reach " + host +
-               ": set a reachable address with --advertise HOST or " + option + " HOST[:PORT]"};
+  return Error{formatted(
+      "{} cannot reach {}: set a reachable address with --advertise HOST or {} HOST[:PORT]", who,
+      host, option)};
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "base/log/logger.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
 
@@ -26,9 +27,9 @@ Result<std::string> ask_redis_for_leader(const Begin& begin) {
     if (stream.good() && reply.starts_with('+') && parse_address(reply.substr(1))) {
       return reply.substr(1);
     }
-    const std::string failure = "the Redis address " + begin.contact + " names no leader (" +
-                                (reply.empty() ? stream.error().message() : escaped(reply)) + ")." +
-                                begin.advice;
+    const std::string failure =
+        formatted("the Redis address {} names no leader ({}).{}", begin.contact,
+                  reply.empty() ? stream.error().message() : escaped(reply), begin.advice);
     if (reply.starts_with("-NOAUTH") || reply.starts_with("-NOPERM")) return Error{failure};
     if (failure != logged) logger::warn("waiting to be admitted: {}", failure);
     logged = failure;
@@ -54,9 +55,10 @@ Status check_may_found(const NodeOptions& options, const Begin& begin,
                        const replica::Callers& callers) {
   // The key may have been on the lost disk.
   if (const std::string& mismatch = callers.last_mismatch(); !mismatch.empty()) {
-    return Error{"a caller from " + mismatch +
-                 " may be a member of an existing cluster. Give this node the key or the "
-                 "certificate of that cluster. If there is none, stop the caller"};
+    return Error{
+        formatted("a caller from {} may be a member of an existing cluster. Give this node the key "
+                  "or the certificate of that cluster. If there is none, stop the caller",
+                  mismatch)};
   }
   if (options.found == false) {
     return Error{
@@ -65,25 +67,26 @@ Status check_may_found(const NodeOptions& options, const Begin& begin,
   }
   if (const std::string left = store::in_directory(options.path, store::kLeftFile);
       store::exists(left)) {
-    return Error{"the node in " + options.path +
-                 " has left its cluster, whose numbers a new one would repeat. If you want a new "
-                 "cluster, delete " +
-                 left};
+    return Error{
+        formatted("the node in {} has left its cluster, whose numbers a new one would repeat. If "
+                  "you want a new cluster, delete {}",
+                  options.path, left)};
   }
   if (had_member(options.path)) {
-    return Error{"the node in " + options.path +
-                 " has lost its database, whose numbers a new cluster would repeat. Put the files "
-                 "back, or restore a backup. If you want a new cluster, add --force once"};
+    return Error{formatted(
+        "the node in {} has lost its database, whose numbers a new cluster would repeat. Put the "
+        "files back, or restore a backup. If you want a new cluster, add --force once",
+        options.path)};
   }
   for (const std::string& name : store::list_directory(begin.parent)) {
     const std::string directory = store::in_directory(begin.parent, name);
     if (had_member(directory)) return Error{directory + " already belongs to a cluster"};
   }
   if (const std::string& prober = callers.last_prober(); !prober.empty()) {
-    return Error{"the cluster at " + prober +
-                 " knows this address, and a new cluster would repeat its numbers. Run `ticketd "
-                 "join " +
-                 prober + " --id ID` instead. To start over anyway, stop that cluster"};
+    return Error{formatted(
+        "the cluster at {} knows this address, and a new cluster would repeat its numbers. Run "
+        "`ticketd join {} --id ID` instead. To start over anyway, stop that cluster",
+        prober, prober)};
   }
   return {};
 }

@@ -8,6 +8,8 @@
 #include <asio/ip/tcp.hpp>
 #include <cstring>
 
+#include "base/text/format.h"
+
 namespace ticketd::server {
 namespace {
 
@@ -68,23 +70,25 @@ std::vector<std::string> host_warnings(const std::string& host, const std::strin
   std::vector<std::string> warnings;
   const std::string& told = advertise.empty() ? host : advertise;
   if (told.contains('_')) {
-    warnings.push_back("the host name " + told +
-                       " contains '_', and some HTTP clients do not follow redirects to such "
-                       "names: set a different name or an address with --advertise HOST");
+    warnings.push_back(
+        formatted("the host name {} contains '_', and some HTTP clients do not follow redirects to "
+                  "such names: set a different name or an address with --advertise HOST",
+                  told));
   }
   if (told.contains('%')) {
-    warnings.push_back("the link-local address " + told +
-                       " does not work on other machines: set a different address or a name with "
-                       "--advertise HOST");
+    warnings.push_back(
+        formatted("the link-local address {} does not work on other machines: set a different "
+                  "address or a name with --advertise HOST",
+                  told));
   }
   const std::vector<std::string> addresses = addresses_of(host);
   // Warn only about --host. The name in --advertise is resolved on other machines, so it does not
   // matter what it resolves to here.
   if (host != kDebianOwnName && std::ranges::contains(addresses, kDebianOwnName)) {
-    warnings.push_back("the host name " + host + " resolves to " + kDebianOwnName +
-                       " on this machine (see /etc/hosts), an address that other machines cannot "
-                       "reach: use --host 0.0.0.0 --advertise " +
-                       told);
+    warnings.push_back(
+        formatted("the host name {} resolves to {} on this machine (see /etc/hosts), an address "
+                  "that other machines cannot reach: use --host 0.0.0.0 --advertise {}",
+                  host, kDebianOwnName, told));
   }
   return warnings;
 }

@@ -6,6 +6,7 @@
 
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 
 namespace ticketd::server {
 namespace {
@@ -76,9 +77,10 @@ std::string JoinProgress::caveat() const {
   const replica::Fence& fence = replica_->peers().fence();
   if (fence.stop() != fence::Stop::kNothing) return fence.why_fenced();
   if (!foreign_contact_.empty()) {
-    return "this node has not joined " + foreign_contact_ +
-           ", which belongs to another cluster. It keeps running in the cluster of its stored "
-           "data. To move it, run `ticketd leave`, and join again";
+    return formatted(
+        "this node has not joined {}, which belongs to another cluster. It keeps running in the "
+        "cluster of its stored data. To move it, run `ticketd leave`, and join again",
+        foreign_contact_);
   }
   if (is_confirmed_) return "";
   return "no leader has confirmed that this node is still a member. It keeps running. Start the "

@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "base/log/logger.h"
 #include "base/random_id.h"
+#include "base/text/format.h"
 #include "net/client.h"
 #include "net/sockets.h"
 #include "replica/members/joining.h"
@@ -109,8 +110,8 @@ Result<replica::Verdict> ListEntry::next_step() {
                         std::chrono::microseconds(kBetweenPolls).count());
     if (verdict.act != replica::Verdict::Act::kRefuse) wrong_since_.reset();
     if (verdict.act == replica::Verdict::Act::kFound && !settled) {
-      wait_for(std::to_string(kWrongAtMost.count()) + " s, to check whether " +
-               options_.cluster.front() + " leads to several nodes");
+      wait_for(formatted("{} s, to check whether {} leads to several nodes", kWrongAtMost.count(),
+                         options_.cluster.front()));
     } else if (verdict.act == replica::Verdict::Act::kWait) {
       wait_for(verdict.reason);
     } else if (verdict.act == replica::Verdict::Act::kRefuse) {
@@ -158,7 +159,7 @@ Result<ListEntry::Entered> ListEntry::enter(store::LmdbDisk& disk,
 std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
                                              const raft::Addresses& addresses) {
   const std::string admission =
-      "the cluster at " + verdict.contacts.front() + " to admit this node";
+      formatted("the cluster at {} to admit this node", verdict.contacts.front());
   if (!reason_.starts_with(admission)) wait_for(admission);
   Result<net::Reply> reply = Error{""};
   run_blocking_([&] {
@@ -170,9 +171,10 @@ std::optional<net::JoinReply> ListEntry::ask(const replica::Verdict& verdict,
     const auto self =
         replica::applicant(members->configuration.configuration, addresses.peer, verdict);
     if (!self) {
-      reply = Error{"the member at " + addresses.peer +
-                    " answers at another address,"
-                    " or two members that do not answer have the same one (see `ticketd status`)"};
+      reply =
+          Error{formatted("the member at {} answers at another address, or two members that do not "
+                          "answer have the same one (see `ticketd status`)",
+                          addresses.peer)};
       return;
     }
     store::Identity asking;

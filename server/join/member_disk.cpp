@@ -11,6 +11,7 @@
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
 #include "base/random_id.h"
+#include "base/text/format.h"
 #include "replica/members/joining.h"
 #include "replica/services.h"
 #include "server/join/advertised.h"
@@ -164,9 +165,10 @@ Status MemberDisk::join_caller() {
   const net::Hello call = callers_.last_greeting().value();
   const std::string id = std::to_string(call.to.node.value);
   const std::string known =
-      "the member at " + call.addresses.peer + " knows this address as node " + id;
+      formatted("the member at {} knows this address as node {}", call.addresses.peer, id);
   if (call.to.node != begin_.node) {
-    return give_up(known + ": correct --id or " + (begin_.is_go_line ? "--raddr" : "--raft-port"));
+    return give_up(
+        formatted("{}: correct --id or {}", known, begin_.is_go_line ? "--raddr" : "--raft-port"));
   }
   logger::warn("{}, whose data is lost: joining its cluster again", known);
   return apply(call.addresses.peer, true);

@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "net/client.h"
 #include "replica/members/joining.h"
@@ -63,8 +64,8 @@ std::optional<store::Identity> member_in(const std::string& path,
 
 std::string advice_for(const std::optional<store::Identity>& member) {
   if (!member) {
-    return std::string("To get a new copy from the other members, ") + kJoinAdvice +
-           ". If there are none, " + kRestoreAdvice;
+    return formatted("To get a new copy from the other members, {}. If there are none, {}",
+                     kJoinAdvice, kRestoreAdvice);
   }
   if (member->contacts.empty()) {
     return std::string("The cluster has no other member to get a copy from: ") + kRestoreAdvice;
@@ -103,11 +104,10 @@ std::string act_on_findings(replica::End why, const std::string& message, store:
   } else if (why == replica::End::kOutvoted) {
     // If the check after the restart finds damage, the repair discards this note with the data.
     remember(disk.set_exclusion(
-        message +
-        ", although this node's data is intact. Faulty memory can cause that, and so can members "
-        "that were restored from old copies. Keep this directory until you know the cause. To "
-        "bring the node back, " +
-        kJoinAdvice));
+        formatted("{}, although this node's data is intact. Faulty memory can cause that, and so "
+                  "can members that were restored from old copies. Keep this directory until you "
+                  "know the cause. To bring the node back, {}",
+                  message, kJoinAdvice)));
   } else if (why != replica::End::kDamaged) {
     return message;
   }
@@ -130,9 +130,9 @@ Result<store::Identity> Repairs::ask_majority(const std::vector<std::string>& li
   });
   const auto* members = reply ? std::get_if<net::MembersReply>(&*reply) : nullptr;
   if (members == nullptr) {
-    return Error{"The node keeps its data, because the other members (" +
-                 with_commas(member->contacts) + ") do not serve without it. " +
-                 advice_for(member)};
+    return Error{formatted(
+        "The node keeps its data, because the other members ({}) do not serve without it. {}",
+        with_commas(member->contacts), advice_for(member))};
   }
   const raft::Configuration& configuration = members->configuration.configuration;
   const std::vector<std::string> addresses = replica::contacts_in(configuration, {});
@@ -155,8 +155,10 @@ Status Repairs::count(const std::string& cause) {
       today > 0 && store::exists(store::in_directory(path_, store::kNewDatabaseFile));
   if (!is_retry) {
     if (today >= kRepairsPerDayMax) {
-      return Error{"This node was repaired " + std::to_string(kRepairsPerDayMax) +
-                   " times within a day, so its disk is probably failing: replace the disk"};
+      return Error{
+          formatted("This node was repaired {} times within a day, so its disk is probably "
+                    "failing: replace the disk",
+                    kRepairsPerDayMax)};
     }
     ++file_.repairs;
     file_.repaired_s = within(kShownS, file_.repaired_s);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "base/text/percent.h"
 #include "server/status/assets.h"
 #include "server/status/units.h"
@@ -70,9 +71,10 @@ std::string html_of(const Page& page, const Visit& visit) {
 }
 
 std::string_view policy() {
-  static const std::string all =
-      "default-src 'none'; style-src '" + std::string(status::page_style_hash()) +
-      "'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+  static const std::string all = formatted(
+      "default-src 'none'; style-src '{}'; img-src data:; form-action 'self'; base-uri 'none'; "
+      "frame-ancestors 'none'",
+      status::page_style_hash());
   return all;
 }
 

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::server {
@@ -61,9 +62,9 @@ std::vector<std::string> CertificateExpiry::reminders(tls::Time now) {
                                        [&left](days each) { return left <= each; });
     if (reached == std::end(kReminders) || *reached >= certificate.reminded) continue;
     certificate.reminded = *reached;
-    reminders.push_back("the certificate for " + use + " in " + certificate.facts.file +
-                        (*reached == days(0) ? " expired at " : " expires at ") +
-                        tls::in_words(certificate.facts.ends) + ": renew it");
+    reminders.push_back(formatted(
+        "the certificate for {} in {} {} at {}: renew it", use, certificate.facts.file,
+        *reached == days(0) ? "expired" : "expires", tls::in_words(certificate.facts.ends)));
   }
   return reminders;
 }

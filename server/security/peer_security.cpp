@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "net/tls/validity.h"
 
 namespace ticketd::server {
@@ -45,13 +46,16 @@ Result<tls::ClusterKeys> read_cluster_keys(const std::string& name) {
     const char* how = errno == EACCES
                           ? ". Run ticketd as a user with permission to read it, or as root (sudo)"
                           : "";
-    return Error{"cannot read the cluster key " + name + ": " + std::strerror(errno) + how};
+    return Error{
+        formatted("cannot read the cluster key {}: {}{}", name, std::strerror(errno), how)};
   }
   std::string content(kKeyFileBytesMax, '\0');
   content.resize(std::fread(content.data(), 1, content.size(), file.get()));
   if (std::ferror(file.get()) != 0) {
-    return Error{"cannot read the cluster key " + name + ": " + std::strerror(errno) +
-                 ": set --cluster-key to a copy of the other members' key file"};
+    return Error{
+        formatted("cannot read the cluster key {}: {}: set --cluster-key to a copy of the other "
+                  "members' key file",
+                  name, std::strerror(errno))};
   }
   return tls::parse_cluster_keys(content, name);
 }

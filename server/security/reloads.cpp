@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "base/thread_name.h"
 
 namespace ticketd::server {
@@ -104,7 +105,7 @@ void Reloads::check(const std::string& name, Group& group, bool asked) {
   if (group.refused == Refused::kTold && now != group.seen) group.refused = Refused::kNever;
   group.seen = now;
   const Status status = group.load();
-  const std::string files = "the " + name + " files";
+  const std::string files = formatted("the {} files", name);
   if (status) {
     group.loaded = std::move(now);
     group.refused = Refused::kNever;

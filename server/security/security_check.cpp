@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/address.h"
+#include "base/text/format.h"
 #include "net/tls/context.h"
 #include "net/tls/validity.h"
 #include "server/security/peer_security.h"
@@ -15,9 +16,10 @@ std::string certificate_host_warning(const tls::Context& clients, const Security
   if (tls::matches_any_host(clients, options.client_hosts)) return {};
   std::string hosts;
   for (const std::string& host : options.client_hosts) hosts += (hosts.empty() ? "" : ", ") + host;
-  return "the certificate in " + clients.certificate()->file + " is for " +
-         tls::format_names(*clients.certificate()) + ", but clients are redirected to " + hosts +
-         ", so they will reject the certificate. Set --advertise to a name in the certificate";
+  return formatted(
+      "the certificate in {} is for {}, but clients are redirected to {}, so they will reject the "
+      "certificate. Set --advertise to a name in the certificate",
+      clients.certificate()->file, tls::format_names(*clients.certificate()), hosts);
 }
 
 bool covers_all_hosts(const tls::Context& clients, const raft::Addresses& addresses) {

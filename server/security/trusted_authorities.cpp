@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::server {
 
 namespace {
@@ -9,21 +11,22 @@ namespace {
 /// Fails if a certificate could be valid for both `members` and `others`.
 Status check_apart(const tls::Authorities& members, const tls::Authorities& others,
                    const std::string& danger) {
-  const std::string in_members = " in " + members.file + " (--peer-ca)";
+  const std::string in_members = formatted(" in {} (--peer-ca)", members.file);
   std::string found;
   if (const std::string both = tls::common_authority(members, others); !both.empty()) {
-    found = both + " is" + in_members + " and in ";
+    found = formatted("{} is{} and in ", both, in_members);
   } else if (const std::string below = tls::authority_signed_by(members.file, others.file);
              !below.empty()) {
-    found = below + in_members + " is signed by an authority in ";
+    found = formatted("{}{} is signed by an authority in ", below, in_members);
   } else if (const std::string other = tls::authority_signed_by(others.file, members.file);
              !other.empty()) {
-    found = other + " is signed by an authority" + in_members + " and is listed in ";
+    found = formatted("{} is signed by an authority{} and is listed in ", other, in_members);
   }
   if (found.empty()) return {};
   return Error{
-      "the authority " + found + others.file + danger +
-      ". List the members' hosts with --peer-names, or use a separate authority for members"};
+      formatted("the authority {}{}{}. List the members' hosts with --peer-names, or use a "
+                "separate authority for members",
+                found, others.file, danger)};
 }
 
 constexpr const char* kByClients = " (--client-ca), so any client could pose as a member";

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "server/status/units.h"
 
@@ -41,7 +42,7 @@ std::string path(const Heights& heights) {
     }
     const std::string y = coordinate(kHeight * (1 - *heights[i]));
     if (!before) {
-      text += "M" + std::to_string(i) + " " + y;
+      text += formatted("M{} {}", i, y);
     } else if (y != *before) {
       text += "V" + y;
     }
@@ -57,7 +58,7 @@ std::string path(const Heights& heights) {
 std::string outages(const std::vector<metrics::Traffic>& steps) {
   std::string text;
   for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].outage > 0) text += "M" + std::to_string(i) + " 0h1v100h-1z";
+    if (steps[i].outage > 0) text += formatted("M{} 0h1v100h-1z", i);
   }
   return text;
 }
@@ -109,11 +110,11 @@ Html tickets(const std::vector<metrics::Traffic>& steps, const metrics::Traffic&
                                    : std::optional(step.tickets_per_second() / scale));
   }
   const std::string now = rate(last_minute.tickets_per_second());
-  return drawn(
-      {"Tickets per second", now + " on average over the last minute", rate(scale), rate(scale / 2),
-       "0",
-       now + " tickets/s in the last minute; the 15-minute peak is " + rate(most) + " tickets/s"},
-      heights, outages(steps));
+  return drawn({"Tickets per second", now + " on average over the last minute", rate(scale),
+                rate(scale / 2), "0",
+                formatted("{} tickets/s in the last minute; the 15-minute peak is {} tickets/s",
+                          now, rate(most))},
+               heights, outages(steps));
 }
 
 Html latencies(const std::vector<metrics::Traffic>& steps, const metrics::Traffic& last_minute) {
@@ -129,7 +130,7 @@ Html latencies(const std::vector<metrics::Traffic>& steps, const metrics::Traffi
   const std::string now =
       last_minute.p99_us ? latency(*last_minute.p99_us) + " in the last minute" : "no requests";
   return drawn({"99 % of responses within", now, "1 s", "10 ms", "0.1 ms",
-                now + "; the 15-minute peak is " + latency(most)},
+                formatted("{}; the 15-minute peak is {}", now, latency(most))},
                heights, outages(steps));
 }
 
@@ -160,9 +161,10 @@ Html chart(const Growth& growth) {
     heights.emplace_back(total / scale * parts / static_cast<double>(times.size()));
   }
   const std::string now = rate(total) + " in all";
-  return drawn({growth.title, now, rate(scale), rate(scale / 2), "0",
-                now + ", from " + growth.first + " to " + growth.last, growth.first, growth.last},
-               heights, "");
+  return drawn(
+      {growth.title, now, rate(scale), rate(scale / 2), "0",
+       formatted("{}, from {} to {}", now, growth.first, growth.last), growth.first, growth.last},
+      heights, "");
 }
 
 }  // namespace ticketd::status

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "server/status/series.h"
 
@@ -35,7 +36,7 @@ Fault fault_of(const net::MemberView& view, std::uint64_t last_index) {
   if (!view.last_heard_us && view.unreachable.empty())
     return {name_of(view) + " has not been seen yet", kStepIfSilent};
   if (silent_us >= kSilentUs && view.last_heard_us) {
-    return {name_of(view) + " silent for " + std::to_string(silent_us / 1'000'000) + " s",
+    return {formatted("{} silent for {} s", name_of(view), silent_us / 1'000'000),
             view.unreachable.empty() ? kStepIfSilent : ""};
   }
   if (!view.unreachable.empty()) return {name_of(view) + " cannot be reached"};
@@ -43,7 +44,7 @@ Fault fault_of(const net::MemberView& view, std::uint64_t last_index) {
   const std::uint64_t match = view.match_index ? view.match_index->value : last_index;
   const std::uint64_t behind = last_index - std::min(last_index, match);
   if (behind < kBehindMax) return {disk_fault_of(view)};
-  return {name_of(view) + " is " + std::to_string(behind) + " entries behind", kStepIfBehind};
+  return {formatted("{} is {} entries behind", name_of(view), behind), kStepIfBehind};
 }
 
 /// Returns true if the leader has a recent report of that member.
@@ -66,7 +67,7 @@ bool is_fenced(const net::StatusReply& node) {
 
 std::string without_leader(const net::StatusReply& node) {
   if (node.leader) {
-    return "the leader, node " + std::to_string(node.leader->node.value) + ", does not respond";
+    return formatted("the leader, node {}, does not respond", node.leader->node.value);
   }
   std::vector<std::string> unreachable;
   for (const net::MemberView& view : node.members) {
@@ -103,8 +104,8 @@ std::string lacking(std::size_t voters, const std::vector<std::string>& faults) 
   const std::size_t present = voters - std::min(voters, faults.size());
   const std::size_t majority = voters / 2 + 1;
   if (present <= majority) return "at risk, one more failure stops the cluster: " + joined(faults);
-  return std::to_string(present) + " of " + std::to_string(voters) + " voters, may lose " +
-         std::to_string(present - majority) + " more: " + joined(faults);
+  return formatted("{} of {} voters, may lose {} more: {}", present, voters, present - majority,
+                   joined(faults));
 }
 
 }  // namespace
@@ -124,10 +125,10 @@ Health health_of(const StatusView& view) {
   for (const net::MemberView& member : leader.members) {
     if (!member.member.voter || !is_current(member, leader)) continue;
     if (member.status->space_low && !leader.majority_has_space) {
-      return {Level::kDown, "issuing no numbers: " + name_of(member) + " is short of space"};
+      return {Level::kDown, formatted("issuing no numbers: {} is short of space", name_of(member))};
     }
     if (const std::uint64_t error_s = member.status->clock_error_s; error_s != 0) {
-      clocks.push_back("the clock of " + name_of(member) + " is off by " + span(error_s));
+      clocks.push_back(formatted("the clock of {} is off by {}", name_of(member), span(error_s)));
     }
   }
   const std::optional<Health> refusing = without_certificates(view);
@@ -142,8 +143,8 @@ Health health_of(const StatusView& view) {
   if (!clocks.empty()) return {Level::kAtRisk, "at risk of wrong dates: " + joined(clocks)};
   const std::string of = std::to_string(voters);
   const std::size_t spare = voters == 0 ? 0 : (voters - 1) / 2;
-  return {Level::kHealthy, "healthy: " + of + " of " + of + " voters, may lose " +
-                               (spare == 0 ? "none" : std::to_string(spare))};
+  return {Level::kHealthy, formatted("healthy: {} of {} voters, may lose {}", of, of,
+                                     spare == 0 ? "none" : std::to_string(spare))};
 }
 
 std::vector<Fault> voter_faults(const net::StatusReply& node) {

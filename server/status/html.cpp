@@ -1,10 +1,9 @@
 #include "server/status/html.h"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <iterator>
 
+#include "base/text/format.h"
 #include "base/utf8.h"
 
 namespace ticketd::status {
@@ -33,11 +32,7 @@ bool is_hidden(std::uint32_t character) {
 }
 
 /// Returns text such as "U+202E".
-std::string code_name(std::uint32_t code) {
-  std::array<char, 12> text{};
-  const int size = std::snprintf(text.data(), text.size(), "U+%04X", code);
-  return {text.data(), static_cast<std::size_t>(size)};
-}
+std::string code_name(std::uint32_t code) { return formatted("U+{:04X}", code); }
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "server/status/units.h"
@@ -35,7 +36,7 @@ Html lock_row(const net::HeldLock& lock, std::uint64_t now_s) {
 
 std::string locks_summary(const net::StatusReply& node) {
   if (node.locks_held == 0) return "";
-  return number(node.locks_held) + " held, " + number(node.lock_waiters) + " waiting";
+  return formatted("{} held, {} waiting", number(node.locks_held), number(node.lock_waiters));
 }
 
 std::string locks_text(const net::StatusReply& node) {
@@ -49,8 +50,8 @@ std::string locks_text(const net::StatusReply& node) {
   }
   std::string text = "\n" + table(rows, rows.front().size());
   if (node.locks_held <= node.locks.size()) return text;
-  return text + "and " + number(node.locks_held - node.locks.size()) +
-         " more; GET /lock lists all\n";
+  return formatted("{}and {} more; GET /lock lists all\n", text,
+                   number(node.locks_held - node.locks.size()));
 }
 
 Json locks_json(const net::StatusReply& node) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
+
 namespace ticketd::server {
 
 namespace {
@@ -9,7 +11,7 @@ namespace {
 std::string leader_fault(replica::Replica& replica) {
   if (replica.peers().leader()) return {};
   const auto silence = replica.peers().last_contact();
-  return silence ? "no contact for " + std::to_string(*silence / 1'000'000) + " s"
+  return silence ? formatted("no contact for {} s", *silence / 1'000'000)
                  : "no contact since the start";
 }
 
@@ -24,7 +26,7 @@ std::vector<http::Check> Monitor::checks() {
   const std::uint64_t behind = node.commit_index().value - replica.position().index.value;
   std::string log_fault = replica.report().is_behind_leader() ? "this node does not keep up" : "";
   if (behind >= kBehindMax) {
-    log_fault = std::to_string(behind) + " committed entries are not applied yet";
+    log_fault = formatted("{} committed entries are not applied yet", behind);
   }
   if (log_fault.empty() && replica.disk_hangs()) log_fault = "the disk does not answer";
   return {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "base/text/percent.h"
 #include "base/text/times.h"
@@ -292,11 +293,10 @@ std::string html_of(const Page& page) {
 }
 
 std::string_view page_policy() {
-  static const std::string policy =
-      "default-src 'none'; style-src '" + std::string(page_style_hash()) + "'; script-src '" +
-      std::string(page_script_hash()) +
-      "'; img-src data:; connect-src 'self'; form-action 'self'; base-uri 'none'; "
-      "frame-ancestors 'none'";
+  static const std::string policy = formatted(
+      "default-src 'none'; style-src '{}'; script-src '{}'; img-src data:; connect-src 'self'; "
+      "form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+      page_style_hash(), page_script_hash());
   return policy;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "server/status/units.h"
 
 namespace ticketd::status {
@@ -36,7 +37,7 @@ std::vector<std::string> round_trips_text(const RoundTrips& round_trips) {
     for (const auto& [to, us] : others) {
       if (from < to) text += (text.empty() ? " to " : ", to ") + number(to) + ": " + latency(us);
     }
-    if (!text.empty()) lines.push_back("round trip from " + number(from) + text);
+    if (!text.empty()) lines.push_back(formatted("round trip from {}{}", number(from), text));
   }
   return lines;
 }

@@ -1,5 +1,6 @@
 #include "server/status/sequences.h"
 
+#include "base/text/format.h"
 #include "services/series/text/words.h"
 #include "services/ticket/command.h"
 #include "services/ticket/troubles.h"
@@ -26,9 +27,10 @@ std::vector<std::string> sequence_notes(const StatusView& view) {
         "only where gaps matter, or raise --idempotency-keys");
   }
   if (!behind.empty()) {
-    notes.push_back("in the last hour, an application had a number that sequence " +
-                    series::some_names({behind.begin(), behind.end()}) +
-                    " had not reached: see \"sequence-behind\" in docs/errors.md");
+    notes.push_back(
+        formatted("in the last hour, an application had a number that sequence {} had not reached: "
+                  "see \"sequence-behind\" in docs/errors.md",
+                  series::some_names({behind.begin(), behind.end()})));
   }
   return notes;
 }

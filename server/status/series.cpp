@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "base/text/json.h"
 #include "base/text/times.h"
 #include "server/status/units.h"
@@ -103,8 +104,8 @@ std::string series_summary(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   if (totals.series == 0) return "";
   const std::string paused = pause_note(node);
-  return number(totals.series) + " declared, " + text_of(totals.counts) +
-         (paused.empty() ? "" : "; " + paused);
+  return formatted("{} declared, {}{}", number(totals.series), text_of(totals.counts),
+                   paused.empty() ? "" : "; " + paused);
 }
 
 }  // namespace
@@ -120,39 +121,43 @@ std::string pause_note(const net::StatusReply& node) {
   const series::Totals totals = series_totals(node);
   const std::uint64_t paused = totals.paused_series;
   if (paused == totals.series_paused_by_operator) return operator_pause_note(node);
-  return number(paused) + (paused == 1 ? " series is" : " series are") +
-         " paused since a recovery, a restore or a `keep`: run `ticketd series resume NAME FILE`, "
-         "or `ticketd series resume --all FILE`";
+  return formatted(
+      "{}{} paused since a recovery, a restore or a `keep`: run `ticketd series resume NAME FILE`, "
+      "or `ticketd series resume --all FILE`",
+      number(paused), paused == 1 ? " series is" : " series are");
 }
 
 std::string operator_pause_note(const net::StatusReply& node) {
   const std::uint64_t paused = series_totals(node).series_paused_by_operator;
   if (paused == 0) return "";
-  return number(paused) + (paused == 1 ? " series is" : " series are") +
-         " paused by an operator: to end that, run `ticketd series resume NAME`";
+  return formatted("{}{} paused by an operator: to end that, run `ticketd series resume NAME`",
+                   number(paused), paused == 1 ? " series is" : " series are");
 }
 
 std::string behind_note(const net::StatusReply& node) {
   const std::vector<std::string> names = series_behind(node);
   if (names.empty()) return "";
-  return "in the last hour, an application had a number that series " +
-         series::some_names({names.begin(), names.end()}) +
-         " had not reached: see \"The register is behind\" in docs/invoices/register.md";
+  return formatted(
+      "in the last hour, an application had a number that series {} had not reached: see \"The "
+      "register is behind\" in docs/invoices/register.md",
+      series::some_names({names.begin(), names.end()}));
 }
 
 std::string shut_note(const net::StatusReply& node) {
   const std::vector<std::string> names = series_shut(node);
   if (names.empty()) return "";
-  return "series " + series::some_names({names.begin(), names.end()}) +
-         " may refuse takes in the current or a coming period, because a later one was continued "
-         "or imported: see \"Shut periods\" in docs/invoices/moving-in.md";
+  return formatted(
+      "series {} may refuse takes in the current or a coming period, because a later one was "
+      "continued or imported: see \"Shut periods\" in docs/invoices/moving-in.md",
+      series::some_names({names.begin(), names.end()}));
 }
 
 std::string range_note(const net::StatusReply& node) {
   const std::uint64_t full = series_totals(node).nearly_full_series;
   if (full == 0) return "";
-  return number(full) + (full == 1 ? " series has" : " series have") +
-         " used nine tenths of the numbers of a period: see `ticketd series list --nearly-full`";
+  return formatted(
+      "{}{} used nine tenths of the numbers of a period: see `ticketd series list --nearly-full`",
+      number(full), full == 1 ? " series has" : " series have");
 }
 
 /// A cluster without series gets no note, although every recovery pauses them.
@@ -167,8 +172,10 @@ std::string growth_note(const net::StatusReply& node, std::uint64_t now_s) {
   const std::optional<Forecast> first = forecast(node, now_s);
   if (!first || first->full_s > now_s + kFullSoonS) return "";
   const std::string time = utc(first->full_s);
-  return "at the current rate, series fill the database of node " + number(first->node) + " on " +
-         time.substr(0, time.find('T')) + ": raise --db-size, and check that the disk has room";
+  return formatted(
+      "at the current rate, series fill the database of node {} on {}: raise --db-size, and check "
+      "that the disk has room",
+      number(first->node), time.substr(0, time.find('T')));
 }
 
 }  // namespace ticketd::status

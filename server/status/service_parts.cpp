@@ -1,5 +1,6 @@
 #include "server/status/service_parts.h"
 
+#include "base/text/format.h"
 #include "server/status/locks.h"
 #include "server/status/series.h"
 #include "server/status/units.h"
@@ -16,8 +17,8 @@ Json tree_json(const net::StatusReply& node) {
 
 std::string tree_summary(const net::StatusReply& node) {
   if (node.tree_nodes == 0) return "";
-  return number(node.tree_nodes) + " nodes, " + number(node.tree_sessions) + " sessions, " +
-         mebibytes(node.tree_data_bytes) + " of data";
+  return formatted("{} nodes, {} sessions, {} of data", number(node.tree_nodes),
+                   number(node.tree_sessions), mebibytes(node.tree_data_bytes));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 
 namespace ticketd::status {
 
@@ -24,12 +25,12 @@ std::string obstacle(const MemberRow& row, const MemberRow& first) {
   if (!own) return name_of(row) + " has not reported its TLS settings";
   if (!other) return name_of(first) + " has not reported its TLS settings";
   if (own->mode != other->mode) {
-    return name_of(first) + " has --peer-tls " + to_string(other->mode) + ", but " + name_of(row) +
-           " has " + to_string(own->mode);
+    return formatted("{} has --peer-tls {}, but {} has {}", name_of(first), to_string(other->mode),
+                     name_of(row), to_string(own->mode));
   }
   if (own->keys != other->keys) {
-    return name_of(first) + " has " + keys_of(*other) + ", but " + name_of(row) + " has " +
-           keys_of(*own);
+    return formatted("{} has {}, but {} has {}", name_of(first), keys_of(*other), name_of(row),
+                     keys_of(*own));
   }
   return own->settled ? "" : name_of(row) + " is still renewing its connections";
 }
@@ -47,8 +48,8 @@ std::string tls_steps(const std::vector<MemberRow>& members) {
     if (!reason.empty()) return "the next step is not safe yet: " + reason;
   }
   const net::TlsReport common = *report_of(members.front());
-  std::string all = std::string(to_string(common.mode)) + " on all members, with " +
-                    keys_of(common) + "; the next step is safe";
+  std::string all = formatted("{} on all members, with {}; the next step is safe",
+                              to_string(common.mode), keys_of(common));
   switch (common.mode) {
     case tls::Mode::kOff:
       return all + ": --peer-tls accept";

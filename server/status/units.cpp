@@ -1,33 +1,25 @@
 #include "server/status/units.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <cstdio>
 
+#include "base/text/format.h"
 #include "base/text/times.h"
 
 namespace ticketd::status {
 
 namespace {
 
-template <class... Values>
-std::string formatted(const char* format, Values... values) {
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), format, values...);
-  return text.data();
-}
-
 /// Formats numbers below 10 with one decimal place, unless that digit is 0.
 std::string short_number(double value) {
-  std::string text = formatted(value < 9.95 ? "%.1f" : "%.0f", value);
+  std::string text = formatted("{:.{}f}", value, value < 9.95 ? 1 : 0);
   return text.ends_with(".0") ? text.substr(0, text.size() - 2) : text;
 }
 
 }  // namespace
 
 std::string mebibytes(std::uint64_t bytes) {
-  return formatted("%.1f MiB", static_cast<double>(bytes) / (1 << 20));
+  return formatted("{:.1f} MiB", static_cast<double>(bytes) / (1 << 20));
 }
 
 std::string size(std::uint64_t bytes) {

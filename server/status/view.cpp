@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "base/text/json.h"
 #include "base/text/times.h"
@@ -262,14 +263,16 @@ namespace {
 using Line = std::vector<std::string>;
 
 std::string traffic_text(const metrics::Traffic& traffic) {
-  return (traffic.seconds > 0 ? rate(traffic.tickets_per_second()) : "-") + " tickets/s, p99 " +
-         or_dash(traffic.p99_us, latency) + " in the last minute";
+  return formatted("{} tickets/s, p99 {} in the last minute",
+                   traffic.seconds > 0 ? rate(traffic.tickets_per_second()) : "-",
+                   or_dash(traffic.p99_us, latency));
 }
 
 /// Describes the active log format, and what prevents a newer one.
 std::string format_text(const StatusView& view) {
   const std::string news = log_format_note(view);
-  return "log format " + number(view.node.log_format) + (news.empty() ? "" : "; " + news);
+  return formatted("log format {}{}", number(view.node.log_format),
+                   news.empty() ? "" : "; " + news);
 }
 
 }  // namespace
@@ -279,8 +282,8 @@ std::string log_format_note(const StatusView& view) {
   std::optional<raft::LogFormat> oldest, newest;
   for (const MemberRow& row : merged_members(view)) {
     if (row.status && row.status->newest_format < active) {
-      return "node " + number(row.member.id.node) +
-             " cannot read the active log format: upgrade ticketd on that node";
+      return formatted("node {} cannot read the active log format: upgrade ticketd on that node",
+                       number(row.member.id.node));
     }
     const raft::LogFormat reads = row.status ? row.status->newest_format : raft::kOldestLogFormat;
     oldest = std::min(oldest.value_or(reads), reads);
@@ -288,10 +291,11 @@ std::string log_format_note(const StatusView& view) {
   }
   if (!newest || *newest <= active) return {};
   if (oldest < newest) {
-    return "some members cannot read format " + number(*newest) + " yet: upgrade ticketd on them";
+    return formatted("some members cannot read format {} yet: upgrade ticketd on them",
+                     number(*newest));
   }
-  return "all members support log format " + number(*newest) +
-         ": run `ticketd upgrade` to activate it";
+  return formatted("all members support log format {}: run `ticketd upgrade` to activate it",
+                   number(*newest));
 }
 
 namespace {
@@ -320,8 +324,8 @@ std::string certificate_text(const StatusView& view) {
     const std::uint64_t end = row.status ? row.status->certificate_end_s : 0;
     if (end == 0 || (first != 0 && first <= end)) continue;
     first = end;
-    text =
-        "the first certificate expires at " + utc(end) + ", on node " + number(row.member.id.node);
+    text = formatted("the first certificate expires at {}, on node {}", utc(end),
+                     number(row.member.id.node));
   }
   return text;
 }
@@ -330,31 +334,32 @@ std::string header(const StatusView& view) {
   const net::StatusReply& node = view.node;
   std::vector<Line> lines = {
       {"cluster", hex(node.cluster_id)},
-      {"node", number(node.self.node) + ", incarnation " + number(node.self.incarnation) +
-                   ", ticketd " + escaped(node.version)},
-      {"role", role_name(node) + " in term " + number(node.term)},
+      {"node", formatted("{}, incarnation {}, ticketd {}", number(node.self.node),
+                         number(node.self.incarnation), escaped(node.version))},
+      {"role", formatted("{} in term {}", role_name(node), number(node.term))},
       {"leader", node.leader ? "node " + number(node.leader->node) : "unknown"},
       {"health", health_of(view).sentence},
-      {"log", "commit " + number(node.commit_index) + ", applied " + number(node.applied_index) +
-                  ", last " + number(node.last_index) + ", compacted " +
-                  number(node.compacted_index) + ", configuration " +
-                  number(node.configuration_index)},
+      {"log",
+       formatted("commit {}, applied {}, last {}, compacted {}, configuration {}",
+                 number(node.commit_index), number(node.applied_index), number(node.last_index),
+                 number(node.compacted_index), number(node.configuration_index))},
       {"format", format_text(view)},
       {"state",
        number(node.sequences) + (node.sequences == 1 ? " sequence, " : " sequences, ") +
-           (node.beginning == 0 ? "" : "new ones start at " + number(node.beginning) + ", ") +
+           (node.beginning == 0 ? ""
+                                : formatted("new ones start at {}, ", number(node.beginning))) +
            number(node.keys) +
            (node.keys == 1 ? " idempotency key, digest " : " idempotency keys, digest ") +
            hex(node.digest)},
-      {"space", mebibytes(node.used_bytes) + " of " + mebibytes(node.map_bytes) + " used, " +
-                    mebibytes(node.free_bytes) + " free" +
-                    (node.space_low ? ", LOW: requests that need space are refused" : "")},
+      {"space", formatted("{} of {} used, {} free{}", mebibytes(node.used_bytes),
+                          mebibytes(node.map_bytes), mebibytes(node.free_bytes),
+                          node.space_low ? ", LOW: requests that need space are refused" : "")},
       {"load", traffic_text(last_minute(view))},
-      {"disk", number(node.journal_flushes) + " flushes, " + number(node.checkpoints) +
-                   " checkpoints (" + mebibytes(node.checkpoint_bytes) + ", the last " +
-                   mebibytes(node.last_checkpoint_bytes) +
-                   "), snapshots: " + number(node.snapshots_made) + " made, " +
-                   number(node.snapshots_installed) + " installed"},
+      {"disk",
+       formatted("{} flushes, {} checkpoints ({}, the last {}), snapshots: {} made, {} installed",
+                 number(node.journal_flushes), number(node.checkpoints),
+                 mebibytes(node.checkpoint_bytes), mebibytes(node.last_checkpoint_bytes),
+                 number(node.snapshots_made), number(node.snapshots_installed))},
   };
   const auto add = [&lines](const std::string& name, const std::string& text) {
     if (!text.empty()) lines.push_back({name, text});
@@ -371,8 +376,10 @@ std::string header(const StatusView& view) {
 std::string note(const StatusView& view) {
   if (view.leader) return "";
   if (view.node.leader) {
-    return "\nThe leader, node " + number(view.node.leader->node) +
-           ", did not respond, so this status is incomplete.\n";
+    return formatted(
+        "\n"
+        "The leader, node {}, did not respond, so this status is incomplete.\n",
+        number(view.node.leader->node));
   }
   return "\nThis node knows no leader, so this status is incomplete.\n";
 }

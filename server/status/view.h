@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/format.h"
 #include "net/wire/status.h"
 #include "raft/configuration.h"
 #include "server/status/service_parts.h"
@@ -33,7 +34,7 @@ struct MemberRow : net::MemberView {
 };
 
 inline std::string name_of(const net::MemberView& view) {
-  return "node " + std::to_string(view.member.id.node.value);
+  return formatted("node {}", view.member.id.node.value);
 }
 
 /// Returns the members that the contacted node knows. Values from the leader take precedence.

@@ -6,6 +6,7 @@
 
 #include "base/durability.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "base/text/times.h"
 #include "server/status/health.h"
@@ -48,8 +49,9 @@ std::string backup_note(std::uint64_t last_s, std::uint64_t now_s) {
   const std::string advice = ": run `ticketd backup FILE`";
   if (last_s == 0) return "no backup so far" + advice;
   const std::uint64_t age_s = now_s - std::min(now_s, last_s);
-  return age_s < kBackupAgeMaxS ? std::string()
-                                : "the last backup was made " + span(age_s) + " ago" + advice;
+  return age_s < kBackupAgeMaxS
+             ? std::string()
+             : formatted("the last backup was made {} ago{}", span(age_s), advice);
 }
 
 /// Returns an empty string if no certificate expires soon.
@@ -57,12 +59,13 @@ std::string certificate_note(const std::string& node, const net::MemberStatus& s
                              std::uint64_t now_s) {
   const std::uint64_t end_s = status.certificate_end_s;
   if (status.is_certificate_rejected && !status.certificate_misfits) {
-    return "a certificate of node " + node + " is not valid yet: replace it, or set the clock";
+    return formatted("a certificate of node {} is not valid yet: replace it, or set the clock",
+                     node);
   }
   if (end_s == 0 || end_s > now_s + kCertificateNearS) return {};
   const std::string when = end_s > now_s ? "expires in " + span(end_s - now_s)
-                                         : "expired " + span(now_s - end_s) + " ago";
-  return "a certificate of node " + node + " " + when + ": renew it";
+                                         : formatted("expired {} ago", span(now_s - end_s));
+  return formatted("a certificate of node {} {}: renew it", node, when);
 }
 
 std::string access_note(const std::vector<MemberRow>& members) {
@@ -97,7 +100,7 @@ std::string replaced_note(const std::vector<MemberRow>& members) {
     text += (text.empty() ? "node " : "; node ") + id;
     text += " has been silent for " + span(row.silent_us / 1'000'000);
     text += ", and the --cluster list does not contain " + escaped(row.member.addresses.peer);
-    text += ": if it does not come back, run `ticketd remove " + id + "`";
+    text += formatted(": if it does not come back, run `ticketd remove {}`", id);
   }
   return text;
 }
@@ -118,10 +121,12 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
       note += ", because its disk returned damaged data: check or replace that disk";
     }
     if (status.clock_error_s != 0) {
-      notes.push_back("the clock of " + node + " differs by " + span(status.clock_error_s) +
-                      " from the other voters' clocks: set it, and turn on NTP");
+      notes.push_back(formatted(
+          "the clock of {} differs by {} from the other voters' clocks: set it, and turn on NTP",
+          node, span(status.clock_error_s)));
     }
-    if (status.disk_hangs) notes.push_back("the disk of " + node + " does not answer: check it");
+    if (status.disk_hangs)
+      notes.push_back(formatted("the disk of {} does not answer: check it", node));
     if (status.is_starved) {
       notes.push_back(node + " is starved of processor time: check its limits and its machine");
     }
@@ -129,8 +134,10 @@ std::vector<std::string> machine_notes(const std::vector<MemberRow>& members, st
     const std::uint64_t waited_s = std::min(now_s - std::min(now_s, status.verified_s),
                                             status.uptime_us.value_or(0) / 1'000'000);
     if (status.verify_interval_s > 0 && waited_s > 2 * status.verify_interval_s) {
-      notes.push_back(node + " has not verified its data for at least " + span(waited_s) +
-                      ", so damage may go unnoticed: check its log and its disk");
+      notes.push_back(
+          formatted("{} has not verified its data for at least {}, so damage may go unnoticed: "
+                    "check its log and its disk",
+                    node, span(waited_s)));
     }
   }
   return notes;
@@ -145,8 +152,9 @@ std::vector<std::string> copy_notes(const std::vector<MemberRow>& members) {
     for (const fence::OtherCluster& other : report.others) {
       // The message of a fence names the other cluster already.
       if (!report.is_running(other.id) || other.stop() != fence::Stop::kNothing) continue;
-      notes.emplace(other.id, "a fenced copy of this cluster runs at " + escaped(other.address) +
-                                  ": back it up, stop its nodes, and run `ticketd drop` on each");
+      notes.emplace(other.id, formatted("a fenced copy of this cluster runs at {}: back it up, "
+                                        "stop its nodes, and run `ticketd drop` on each",
+                                        escaped(other.address)));
     }
   }
   const auto texts = std::views::values(notes);
@@ -157,8 +165,8 @@ std::vector<std::string> learner_notes(const StatusView& view) {
   if (!view.leader) return {};
   std::vector<std::string> notes;
   for (const auto& [sentence, step] : learner_faults(*view.leader)) {
-    notes.push_back(sentence + ": this learner's copy of the data is out of date" +
-                    (step.empty() ? "" : "; " + std::string(step)));
+    notes.push_back(formatted("{}: this learner's copy of the data is out of date{}", sentence,
+                              step.empty() ? "" : "; " + std::string(step)));
   }
   return notes;
 }
@@ -166,8 +174,8 @@ std::vector<std::string> learner_notes(const StatusView& view) {
 std::string leader_note(const StatusView& view) {
   if (view.leader) return {};
   if (view.node.leader) {
-    return "the leader's status is missing: try again, or ask node " +
-           number(view.node.leader->node) + " itself";
+    return formatted("the leader's status is missing: try again, or ask node {} itself",
+                     number(view.node.leader->node));
   }
   return "only a majority of the voters can elect a leader: start them, and check the network "
          "between them; if most of them are lost, see docs/operating/recovery.md";
@@ -197,28 +205,29 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
     if (!row.unreachable.empty()) {
-      notes.push_back("node " + node + " cannot be reached at " +
-                      escaped(row.member.addresses.peer) + ": " + row.unreachable + "; " +
-                      std::string(kStepIfSilent));
+      notes.push_back(formatted("node {} cannot be reached at {}: {}; {}", node,
+                                escaped(row.member.addresses.peer), row.unreachable,
+                                kStepIfSilent));
     }
     if (!row.status) continue;
     if (row.status->space_low) {
-      notes.push_back(
-          "node " + node + " has " + mebibytes(row.status->free_bytes) + " of free space left: " +
-          (row.status->disk_short.value_or(false) ? "make room on its disk"
-                                                  : "start it with a larger --db-size"));
+      notes.push_back(formatted(
+          "node {} has {} of free space left: {}", node, mebibytes(row.status->free_bytes),
+          row.status->disk_short.value_or(false) ? "make room on its disk"
+                                                 : "start it with a larger --db-size"));
     }
     notes.push_back(certificate_note(node, *row.status, now_s));
     if (row.status->certificate_misfits) {
-      notes.push_back("node " + node + " redirects clients to " +
-                      escaped(row.member.addresses.of("http")) +
-                      ", but its certificate is for a different host: set --advertise to a host in "
-                      "the certificate, or get a certificate for the advertised host");
+      notes.push_back(formatted(
+          "node {} redirects clients to {}, but its certificate is for a different host: set "
+          "--advertise to a host in the certificate, or get a certificate for the advertised host",
+          node, escaped(row.member.addresses.of("http"))));
     }
     if (row.status->is_at_connection_limit) {
-      notes.push_back("node " + node +
-                      " has reached its limit of client connections: close idle ones, use the "
-                      "other nodes too, or check its `ulimit -n`");
+      notes.push_back(
+          formatted("node {} has reached its limit of client connections: close idle ones, use the "
+                    "other nodes too, or check its `ulimit -n`",
+                    node));
     }
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/text/format.h"
 #include "base/utf8.h"
 #include "services/fields.h"
 #include "services/request_queue.h"
@@ -145,8 +146,8 @@ void fields(auto& io, Is<Lock> auto& lock) {
 
 Status check_name(std::string_view name) {
   if (name.empty() || name.size() > kTextBytesMax) {
-    return Error{"the name of a lock must be 1 to " + std::to_string(kTextBytesMax) +
-                 " bytes long, not " + std::to_string(name.size())};
+    return Error{formatted("the name of a lock must be 1 to {} bytes long, not {}", kTextBytesMax,
+                           name.size())};
   }
   if (!is_utf8(name)) return Error{"the name of a lock must be UTF-8"};
   return {};

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/format.h"
 #include "services/lock/encoding.h"
 #include "services/lock/locks.h"
 
@@ -42,11 +43,10 @@ std::optional<Refusal> Locks::refuse(const Request& change) const {
   // Count pending requests toward the limits, because each of them may add a lock or a waiter.
   const std::size_t pending = request_counts().waiting;
   if (added != 0 && table_.held() + pending + added > options_.locks_max) {
-    return busy("too many locks are held (limit: " + std::to_string(options_.locks_max) + ")");
+    return busy(formatted("too many locks are held (limit: {})", options_.locks_max));
   }
   if (waits && table_.waiting() + pending >= options_.locks_max) {
-    return busy("too many owners wait for locks (limit: " + std::to_string(options_.locks_max) +
-                ")");
+    return busy(formatted("too many owners wait for locks (limit: {})", options_.locks_max));
   }
   return full(1, added != 0 || waits);
 }

@@ -8,6 +8,7 @@
 
 #include "base/text/composed.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "base/utf8.h"
 #include "services/series/numbering/numbering.h"
@@ -20,8 +21,7 @@ namespace {
 
 Status check_text(std::string_view what, std::string_view text, std::size_t bytes_max) {
   if (text.empty() || text.size() > bytes_max) {
-    return Error{std::string(what) + " must be 1 to " + std::to_string(bytes_max) +
-                 " bytes long, not " + std::to_string(text.size())};
+    return Error{formatted("{} must be 1 to {} bytes long, not {}", what, bytes_max, text.size())};
   }
   if (!is_utf8(text)) return Error{std::string(what) + " must be UTF-8"};
   return {};
@@ -36,8 +36,8 @@ Status check_segment(std::string_view what, std::string_view text, std::size_t b
 /// Formats and periods become part of the text that clients print as it is.
 Status check_visible(std::string_view what, std::string_view text) {
   if (!has_raw_bytes(text) && hidden_blank_in(text).empty()) return {};
-  return Error{std::string(what) + " '" + escaped_with_blanks(text) +
-               "' has an invisible character: remove it"};
+  return Error{
+      formatted("{} '{}' has an invisible character: remove it", what, escaped_with_blanks(text))};
 }
 
 Result<Format> checked_format(std::string_view text) {
@@ -51,7 +51,7 @@ Result<Format> checked_format(std::string_view text) {
 
 Status check_date(Date date) {
   if (!date.is_set() || (date.is_complete() && date.exists())) return {};
-  return Error{"the date " + date.text() + " does not exist"};
+  return Error{formatted("the date {} does not exist", date.text())};
 }
 
 Status check_own(const Declare& declare) {
@@ -59,8 +59,8 @@ Status check_own(const Declare& declare) {
   const Result<Format> format = checked_format(definition.format);
   if (!format) return format.error();
   const std::uint64_t max = definition.max;
-  if (max > kNumberMax) return Error{"max must be at most " + std::to_string(kNumberMax)};
-  if (definition.start > max) return Error{"start must be at most " + std::to_string(max)};
+  if (max > kNumberMax) return Error{formatted("max must be at most {}", kNumberMax)};
+  if (definition.start > max) return Error{formatted("start must be at most {}", max)};
   if (max > format->highest_max()) return Error{std::string(kNumberRunsIntoPeriod)};
   if (declare.omitted.format) return {};
   if (format->has_period()) {
@@ -86,7 +86,7 @@ Status check_own(const Reformat& reformat) {
   const Result<Format> format = checked_format(reformat.format);
   if (!format) return format.error();
   if (reformat.max <= kNumberMax) return {};
-  return Error{"max must be at most " + std::to_string(kNumberMax)};
+  return Error{formatted("max must be at most {}", kNumberMax)};
 }
 
 Status check_own(const Take& take) { return check_date(take.date); }
@@ -111,7 +111,7 @@ Status check_own(const CloseUntil& close) {
 }
 
 Status check_own(const Close& close) {
-  if (close.last > kNumberMax) return Error{"last must be at most " + std::to_string(kNumberMax)};
+  if (close.last > kNumberMax) return Error{formatted("last must be at most {}", kNumberMax)};
   if (close.last || close.period.empty()) return {};
   return Error{"last is missing: give the last number of the period"};
 }
@@ -131,12 +131,12 @@ Status check_own(const Insert& insert) {
 
 Status check_own(const Continue& request) {
   if (request.last <= kNumberMax) return {};
-  return Error{"last must be at most " + std::to_string(kNumberMax)};
+  return Error{formatted("last must be at most {}", kNumberMax)};
 }
 
 Status check_own(const Correct& request) {
   if (request.last <= kNumberMax && request.instead_of <= kNumberMax) return {};
-  return Error{"a number must be at most " + std::to_string(kNumberMax)};
+  return Error{formatted("a number must be at most {}", kNumberMax)};
 }
 
 Status check_own(const LegacyInsert& add) {
@@ -243,8 +243,9 @@ Error too_large(const TakeList& takes) {
   const std::string limit = takes.size() == TakeList::kTakesMax
                                 ? grouped(TakeList::kTakesMax) + " takes"
                                 : "1 MiB of references, fingerprints and periods";
-  return {"a batch may have " + limit + ": send the first " + grouped(takes.size()) +
-          " takes, and the others in further batches"};
+  return {
+      formatted("a batch may have {}: send the first {} takes, and the others in further batches",
+                limit, grouped(takes.size()))};
 }
 
 std::vector<std::string> uncomposed_periods(const std::vector<Request>& requests) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -12,11 +13,11 @@ namespace {
 /// Refuses a request whose reference belongs to another document. `difference` continues a sentence
 /// about the stored one.
 Outcome other_document(const Document& known, const char* field, const std::string& difference) {
-  return {
-      .verdict = Verdict::kOtherDocument,
-      .message = in_single_quotes(known.reference) + " has the number " + known.text + difference,
-      .details = {{"differs", field}},
-      .documents = {known}};
+  return {.verdict = Verdict::kOtherDocument,
+          .message = formatted("{} has the number {}{}", in_single_quotes(known.reference),
+                               known.text, difference),
+          .details = {{"differs", field}},
+          .documents = {known}};
 }
 
 std::optional<Outcome> refuse_fingerprint(const Document& known, std::string_view fingerprint) {
@@ -131,16 +132,17 @@ std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
   if (auto refusal = refuse_fingerprint(*known, take.fingerprint)) return refusal;
   if (!known->date.agrees_with(take.date)) {
     return other_document(*known, "date",
-                          " with the date " + known->date.text() +
-                              ", so it gets none with the date " + take.date.text());
+                          formatted(" with the date {}, so it gets none with the date {}",
+                                    known->date.text(), take.date.text()));
   }
   if (known->state == State::kVoid) return with_document(Verdict::kVoid, *known, void_text(*known));
   const std::string period = period_of(take);
   if (known->period == period || (numbering.restarts() && !take.date.is_set())) {
     return with_document(Verdict::kRepeated, *std::move(known));
   }
-  return other_document(*known, "period",
-                        " in period " + known->period + ", so it gets none in period " + period);
+  return other_document(
+      *known, "period",
+      formatted(" in period {}, so it gets none in period {}", known->period, period));
 }
 
 std::optional<Outcome> OpenSeries::repeat(const services::StateStore& state,
@@ -177,22 +179,22 @@ std::optional<Outcome> OpenSeries::refuse_period(std::string_view period) const 
   if (numbering.is_period(period)) return std::nullopt;
   const Restart restart = stored.definition.restart;
   const std::string why =
-      numbering.restarts() ? " restarts " + std::string(word_for(restart)) +
-                                 ", so the request needs a period such as " +
-                                 series::period_of(Date::of(2026, 3, 31), restart)
-                           : " has the format " + stored.definition.format +
-                                 (period.empty() ? ", so the request needs a period, such as 2026"
-                                                 : ", so the request must not have a period");
-  return Outcome{Verdict::kInvalidPeriod, "series " + in_single_quotes(name) + why};
+      numbering.restarts()
+          ? formatted(" restarts {}, so the request needs a period such as {}", word_for(restart),
+                      series::period_of(Date::of(2026, 3, 31), restart))
+          : formatted(" has the format {}{}", stored.definition.format,
+                      period.empty() ? ", so the request needs a period, such as 2026"
+                                     : ", so the request must not have a period");
+  return Outcome{Verdict::kInvalidPeriod, formatted("series {}{}", in_single_quotes(name), why)};
 }
 
 std::optional<Outcome> OpenSeries::refuse_period_of_take(std::string_view period) const {
   if (!numbering.restarts()) return refuse_period(period);
   if (period.empty()) return std::nullopt;
   return Outcome{Verdict::kInvalidPeriod,
-                 "series " + in_single_quotes(name) +
-                     " derives the period from the date, so the request must "
-                     "have a date instead of a period"};
+                 formatted("series {} derives the period from the date, so the request must have a "
+                           "date instead of a period",
+                           in_single_quotes(name))};
 }
 
 [[gnu::flatten]] std::vector<std::size_t> select_possibly_known(const services::StateStore& state,
@@ -232,15 +234,16 @@ Outcome with_document(Verdict verdict, Document document, std::string message) {
 }
 
 Outcome refuse_batch(Outcome refusal, std::size_t index, std::string_view reference) {
-  const std::string why = " was taken, because of take " + std::to_string(index + 1) + " (" +
-                          in_single_quotes(reference) + "): " + refusal.message;
+  const std::string why = formatted(" was taken, because of take {} ({}): {}", index + 1,
+                                    in_single_quotes(reference), refusal.message);
   // The void number may stem from an earlier attempt of this batch, which numbered all its takes.
   const bool may_have_succeeded =
       refusal.verdict == Verdict::kVoid && refusal.documents.at(0).number.has_value();
   refusal.message = may_have_succeeded
-                        ? "nothing new" + why +
-                              ". The other references keep any numbers that they already have: "
-                              "leave this one out, and send the rest again"
+                        ? formatted(
+                              "nothing new{}. The other references keep any numbers that they "
+                              "already have: leave this one out, and send the rest again",
+                              why)
                         : "nothing" + why;
   refusal.details.push_back({"index", std::to_string(index)});
   refusal.details.push_back({"reference", std::string(reference)});
@@ -248,9 +251,9 @@ Outcome refuse_batch(Outcome refusal, std::size_t index, std::string_view refere
 }
 
 Outcome no_series(std::string_view name) {
-  return {Verdict::kNoSeries, "there is no series " + in_single_quotes(name) +
-                                  ": check the name, or declare it with " +
-                                  command_for("create", name, "")};
+  return {Verdict::kNoSeries,
+          formatted("there is no series {}: check the name, or declare it with {}",
+                    in_single_quotes(name), command_for("create", name, ""))};
 }
 
 }  // namespace ticketd::series

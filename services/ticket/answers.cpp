@@ -5,15 +5,18 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "services/verdict.h"
 
 namespace ticketd::ticket {
 
 std::string behind_text(std::uint64_t next) {
-  return "the sequence is behind your application: its next number, " + std::to_string(next) +
-         ", is not above your highest. Check that this is the right cluster, and that it has not "
-         "lost its data. Then move the sequence to the largest number that any client holds: "
-         "PUT that number to the sequence's URL, or run `ticketd import FILE`";
+  return formatted(
+      "the sequence is behind your application: its next number, {}, is not above your highest. "
+      "Check that this is the right cluster, and that it has not lost its data. Then move the "
+      "sequence to the largest number that any client holds: PUT that number to the sequence's "
+      "URL, or run `ticketd import FILE`",
+      next);
 }
 
 std::string empty_table_advice(std::uint64_t highest) {
@@ -33,8 +36,8 @@ Answer to_answer(const Outcome& outcome) {
     case Result::kBehind:
       // If the sequence was lost in a recovery, its last number is unknown. In that case `first` is
       // the highest number that the sequence may have issued.
-      return refused(Reason::kBehind, "the sequence is already at " +
-                                          std::to_string(outcome.first) + ", and cannot go back");
+      return refused(Reason::kBehind,
+                     formatted("the sequence is already at {}, and cannot go back", outcome.first));
     case Result::kSequenceBehind:
       return refused(Reason::kSequenceBehind, behind_text(outcome.first));
     case Result::kKeyReused:

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "base/utf8.h"
 
 namespace ticketd::ticket {
@@ -152,9 +153,8 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
     in.fail();
   }
   if (!in.at_end()) {
-    return Error{in.ok()
-                     ? "a ticket command has " + std::to_string(in.remaining()) + " trailing bytes"
-                     : "a ticket command is truncated or has a value out of range"};
+    return Error{in.ok() ? formatted("a ticket command has {} trailing bytes", in.remaining())
+                         : "a ticket command is truncated or has a value out of range"};
   }
   return batch;
 }
@@ -164,10 +164,10 @@ void read_operation(ByteReader& in, Operation& operation, std::size_t& requests_
 Status check_name(std::string_view name) {
   const auto most = [] { return std::to_string(kMaxNameBytes); };
   if (name.empty()) {
-    return Error{"the key is empty: it must be 1 to " + most() + " bytes"};
+    return Error{formatted("the key is empty: it must be 1 to {} bytes", most())};
   }
   if (name.size() > kMaxNameBytes) {
-    return Error{"the key has " + std::to_string(name.size()) + " bytes: the limit is " + most()};
+    return Error{formatted("the key has {} bytes: the limit is {}", name.size(), most())};
   }
   if (!is_utf8(name)) {
     return Error{"the key is not UTF-8"};
@@ -231,17 +231,16 @@ Result<Batch> decode_batch(std::string_view bytes) {
   const std::uint8_t type = in.u8();
   const std::uint8_t version = in.u8();
   if (!in.ok()) {
-    return Error{"a command of " + std::to_string(bytes.size()) +
-                 " bytes is too short to hold a type and a version"};
+    return Error{
+        formatted("a command of {} bytes is too short to hold a type and a version", bytes.size())};
   }
   if (type != kCommandType) {
-    return Error{"unknown command type " + std::to_string(type) + " (version " +
-                 std::to_string(version) + ")"};
+    return Error{formatted("unknown command type {} (version {})", type, version)};
   }
   if (version != kVersion && version != kVersionWithHighest) {
-    return Error{"unknown version " + std::to_string(version) + " of command type " +
-                 std::to_string(type) + "; this ticketd only knows versions " +
-                 std::to_string(kVersion) + " and " + std::to_string(kVersionWithHighest)};
+    return Error{formatted(
+        "unknown version {} of command type {}; this ticketd only knows versions {} and {}",
+        version, type, kVersion, kVersionWithHighest)};
   }
   return read_batch(in, version == kVersionWithHighest);
 }

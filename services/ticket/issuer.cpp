@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/metrics/page.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "services/ticket/import.h"
 #include "services/ticket/records.h"
 #include "services/ticket/troubles.h"
@@ -30,8 +31,9 @@ void add_advice(const Request& request, std::uint64_t beginning, Waiter& waiter)
   const bool moves = request.kind == Kind::kAdvance || request.kind == Kind::kExceed;
   if (!moves || request.sequence.empty() || request.value >= beginning) return;
   advise_on(Reason::kBehind,
-            ". Since a recovery or a restore, new sequences start at " + std::to_string(beginning) +
-                ". If this name was never used, run `ticketd import --never-used FILE`",
+            formatted(". Since a recovery or a restore, new sequences start at {}. If this name "
+                      "was never used, run `ticketd import --never-used FILE`",
+                      beginning),
             waiter);
 }
 
@@ -135,10 +137,9 @@ void Issuer::watch_refusals(const BatchCommand& applied) {
   for (const Operation& operation : applied.batch().operations) {
     for (std::size_t i = 0; i < operation.highest.size(); ++i) {
       if (outcomes[i].result != Outcome::Result::kSequenceBehind) continue;
-      const std::string message = "sequence '" + escaped(operation.sequence) + "', highest " +
-                                  std::to_string(operation.highest[i]) + ": " +
-                                  behind_text(outcomes[i].first) +
-                                  empty_table_advice(operation.highest[i]);
+      const std::string message = formatted(
+          "sequence '{}', highest {}: {}{}", escaped(operation.sequence), operation.highest[i],
+          behind_text(outcomes[i].first), empty_table_advice(operation.highest[i]));
       behind_.add(operation.sequence, message, applied.batch().wall_clock_s, wall_clock_s());
     }
     outcomes = outcomes.subspan(operation.values.size());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
 
@@ -245,8 +246,8 @@ void Queries::expire(raft::Time now) {
     const Shared pending = all_.begin()->second;
     settle(*pending,
            Refusal{Reason::kBusy, pending->at_least
-                                      ? "the sequence has not reached " +
-                                            std::to_string(*pending->at_least) + " yet; try again"
+                                      ? formatted("the sequence has not reached {} yet; try again",
+                                                  *pending->at_least)
                                       : "the read was not confirmed in time; try again"});
   }
 }

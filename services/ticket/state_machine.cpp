@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::ticket {
 
@@ -429,8 +430,7 @@ Status StateMachine::matches(const services::Census& census,
                              const services::Position& position) const {
   const Counters counters = counters_of(position);
   const auto wrong = [](std::uint64_t held, std::uint64_t expected, const std::string& what) {
-    return Error{"it holds " + std::to_string(held) + " " + what + " instead of " +
-                 std::to_string(expected)};
+    return Error{formatted("it holds {} {} instead of {}", held, what, expected)};
   };
   if (census.of_kind(kSequence) != counters.sequences) {
     return wrong(census.of_kind(kSequence), counters.sequences, "sequences");
@@ -452,7 +452,7 @@ std::uint64_t StateMachine::counters_hash(const services::Position& position) co
 
 std::string StateMachine::summary(const services::Position& position) const {
   const auto counted = [](std::uint64_t count, const std::string& what) {
-    return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
+    return formatted("{} {}{}", count, what, count == 1 ? "" : "s");
   };
   const Counters counters = counters_of(position);
   return counted(counters.sequences, "sequence") + ", " +

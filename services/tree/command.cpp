@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/text/format.h"
 #include "services/limits.h"
 #include "services/tree/encoding.h"
 #include "services/tree/path.h"
@@ -152,8 +153,9 @@ Result<Batch> decode_batch(std::string_view entry) {
   in.u8();
   const std::uint8_t version = in.u8();
   if (version < 1 || version > kVersion) {
-    return Error{"a tree command of version " + std::to_string(version) +
-                 ", but this ticketd only reads versions up to " + std::to_string(kVersion)};
+    return Error{
+        formatted("a tree command of version {}, but this ticketd only reads versions up to {}",
+                  version, kVersion)};
   }
   Batch batch;
   batch.large_sessions = version > 1;

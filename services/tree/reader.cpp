@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "services/tree/path.h"
 
 namespace ticketd::tree {
@@ -139,7 +140,7 @@ void Reader::count(const std::string& path,
 void Reader::usage(const std::string& path, std::function<void(std::string)> done) {
   bare_node(path, [this, path, done = std::move(done)](const std::optional<Node>& top) {
     const auto told = [done](const Walk& walk) {
-      done("count=" + std::to_string(walk.count) + ",bytes=" + std::to_string(walk.data_bytes));
+      done(formatted("count={},bytes={}", walk.count, walk.data_bytes));
     };
     if (!top) return told({});
     count_on(std::make_shared<Walk>(Walk{{path}, {}, 1, top->data_bytes(), told}));

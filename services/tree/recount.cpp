@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "services/tree/records.h"
 #include "services/tree/state_machine.h"
 
@@ -118,8 +119,7 @@ Status StateMachine::matches(const services::Census& census,
     const auto [kept, counted] = census.sums[i];
     if (kept == counted) continue;
     if (i >= kFirstHashed) return Error{std::string("it holds ") + kRecountedNames[i]};
-    return Error{"it holds " + std::to_string(counted) + " " + kRecountedNames[i] + " instead of " +
-                 std::to_string(kept)};
+    return Error{formatted("it holds {} {} instead of {}", counted, kRecountedNames[i], kept)};
   }
   return {};
 }

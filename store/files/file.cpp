@@ -13,6 +13,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::store {
 
 std::string running_boot() {
@@ -23,8 +25,7 @@ std::string running_boot() {
 }
 
 Error system_error(std::string_view what, std::string_view path, int error) {
-  return Error{"cannot " + std::string(what) + " " + std::string(path) + ": " +
-               std::generic_category().message(error)};
+  return Error{formatted("cannot {} {}: {}", what, path, std::generic_category().message(error))};
 }
 
 Result<File> File::open(const std::string& path, Mode mode) {
@@ -66,7 +67,7 @@ Status File::read(std::uint64_t offset, std::span<char> out) const {
       return failed("read", errno);
     }
     if (count == 0) {
-      return Error{path_ + " ends at byte " + std::to_string(offset) + ", earlier than expected"};
+      return Error{formatted("{} ends at byte {}, earlier than expected", path_, offset)};
     }
     offset += static_cast<std::uint64_t>(count);
     out = out.subspan(static_cast<std::size_t>(count));

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/text/format.h"
 #include "store/files/file.h"
 
 namespace ticketd::store {
@@ -63,10 +64,11 @@ bool has_mount_option(const std::string& path, std::string_view option) {
 Status check_mount(const std::string& path) {
   for (const std::string_view option : kUnsafeMountOptions) {
     if (!has_mount_option(path, option)) continue;
-    return Error{"the data directory " + path + " is mounted with " + std::string(option) +
-                 ", which turns off locks or flushes at the file server, so numbers could repeat. "
-                 "Move it to a local disk, or mount it without nolock, local_lock, nobrl and "
-                 "nostrictsync"};
+    return Error{
+        formatted("the data directory {} is mounted with {}, which turns off locks or flushes at "
+                  "the file server, so numbers could repeat. Move it to a local disk, or mount it "
+                  "without nolock, local_lock, nobrl and nostrictsync",
+                  path, option)};
   }
   return {};
 }
@@ -88,7 +90,7 @@ std::optional<std::string> file_system_warning(const std::string& path) {
   struct statfs status {};
   if (::statfs(path.c_str(), &status) != 0) return std::nullopt;
   const auto type = static_cast<std::uint32_t>(status.f_type);
-  const std::string place = "the data directory " + path + " is ";
+  const std::string place = formatted("the data directory {} is ", path);
   if (is_in_memory(path)) {
     return place +
            "in memory, so the data is lost when the machine stops. Choose a directory on a disk "

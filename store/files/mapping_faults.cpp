@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/restart.h"
 #include "store/files/seal.h"
@@ -66,12 +67,14 @@ void on_crash(int signal, siginfo_t* info, void*) {
 }  // namespace
 
 MappingFaults::MappingFaults(const std::string& file) {
-  unreadable.set("ticketd: the disk failed: cannot read a page of " + file +
-                 ": the disk has an error there, or the file was truncated\n");
+  unreadable.set(
+      formatted("ticketd: the disk failed: cannot read a page of {}: the disk has an error there, "
+                "or the file was truncated\n",
+                file));
   crashed.set(
-      "ticketd: the program crashed. Damaged data may be the cause, so the next start checks all "
-      "of " +
-      file + "\n");
+      formatted("ticketd: the program crashed. Damaged data may be the cause, so the next start "
+                "checks all of {}\n",
+                file));
   if (users++ > 0) {
     return;
   }

@@ -14,6 +14,8 @@
 #include <system_error>
 #include <vector>
 
+#include "base/text/format.h"
+
 namespace ticketd::store {
 namespace {
 
@@ -53,8 +55,8 @@ Status compare_disk_with_cache(const File& file, std::uint64_t offset, std::size
   std::string cached(static_cast<std::size_t>(std::max<ssize_t>(count, 0)), '\0');
   if (Status read = file.read(offset, cached); !read) return read;
   if (std::memcmp(cached.data(), on_disk.data(), cached.size()) == 0) return {};
-  return Error{"the disk does not have what was written to " + file.name() + " after byte " +
-               std::to_string(offset)};
+  return Error{formatted("the disk does not have what was written to {} after byte {}", file.name(),
+                         offset)};
 }
 
 void detach_mapping(const std::string& path) {

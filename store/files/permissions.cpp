@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 
+#include "base/text/format.h"
 #include "store/files/layout.h"
 
 namespace ticketd::store {
@@ -31,10 +32,10 @@ std::string name_of(uid_t user) {
 /// directory or a file in it.
 Error not_ours(const std::string& closed, const std::string& directory, uid_t owner) {
   const std::string user = name_of(::geteuid());
-  return Error{"user " + user + " may not read and write " + closed +
-               ", because it belongs to user " + name_of(owner) +
-               ": run ticketd as that user, or run `chown -R " + user + " " + directory +
-               "` (Permission denied)"};
+  return Error{
+      formatted("user {} may not read and write {}, because it belongs to user {}: run ticketd as "
+                "that user, or run `chown -R {} {}` (Permission denied)",
+                user, closed, name_of(owner), user, directory)};
 }
 
 /// Returns an error that names the first directory above `path` that cannot be entered.
@@ -47,10 +48,10 @@ Error not_entered(const std::string& path) {
       break;
     }
   }
-  return Error{"user " + name_of(::geteuid()) + " may not enter " + above +
-               ", so the data directory " + path +
-               " cannot be read: choose another --path, or run `chmod a+x " + above +
-               "` (Permission denied)"};
+  return Error{
+      formatted("user {} may not enter {}, so the data directory {} cannot be read: choose another "
+                "--path, or run `chmod a+x {}` (Permission denied)",
+                name_of(::geteuid()), above, path, above)};
 }
 
 }  // namespace

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/text/format.h"
+
 namespace ticketd::store {
 namespace {
 
@@ -33,9 +35,10 @@ Status check_limits(std::uint64_t map_bytes) {
   for (const Limit& each : kLimits) {
     const std::uint64_t allowed = limit_of(each.resource);
     if (allowed >= map_bytes) continue;
-    return Error{std::string(each.what) + " is limited to " + std::to_string(allowed >> 20) +
-                 " MB, which is less than --db-size " + std::to_string(map_bytes >> 20) +
-                 ": raise the limit (" + each.cure + "), or choose a smaller --db-size"};
+    return Error{
+        formatted("{} is limited to {} MB, which is less than --db-size {}: raise the limit ({}), "
+                  "or choose a smaller --db-size",
+                  each.what, allowed >> 20, map_bytes >> 20, each.cure)};
   }
   return {};
 }

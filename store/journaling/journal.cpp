@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "store/batch.h"
 #include "store/files/durable.h"
 
@@ -41,12 +42,11 @@ Result<JournalShape> read_journal_shape(const BlockFile& file) {
   }
   Result<JournalShape> shape = decode_journal_header(block);
   if (!shape) {
-    return Error{"the journal " + file.name() + " is damaged: " + shape.error().message};
+    return Error{formatted("the journal {} is damaged: {}", file.name(), shape.error().message)};
   }
   if (shape->half_bytes > file.size() || file.size() != shape->file_bytes()) {
-    return Error{"the journal " + file.name() + " is damaged: it has " +
-                 std::to_string(file.size()) + " bytes, its header says " +
-                 std::to_string(shape->file_bytes())};
+    return Error{formatted("the journal {} is damaged: it has {} bytes, its header says {}",
+                           file.name(), file.size(), shape->file_bytes())};
   }
   return shape;
 }

@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/text/format.h"
 
 namespace ticketd::store {
 namespace {
@@ -81,9 +82,10 @@ Result<JournalShape> decode_journal_header(std::string_view block) {
     return Error{"it does not start with a journal header"};
   }
   if (version > kJournalVersion) {
-    return Error{"it has version " + std::to_string(version) +
-                 ", but this ticketd only reads versions up to " + std::to_string(kJournalVersion) +
-                 ": start the newer ticketd that wrote it"};
+    return Error{
+        formatted("it has version {}, but this ticketd only reads versions up to {}: start the "
+                  "newer ticketd that wrote it",
+                  version, kJournalVersion)};
   }
   if (checksum != hash64(block.substr(0, kFileHeaderBytes - 8)) ||
       shape.half_bytes % kBlockBytes != 0) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "store/journaling/journal.h"
 
 namespace ticketd::store {
@@ -91,8 +92,7 @@ Status find_records(const BlockFile& file, unsigned half, const JournalShape& sh
 }
 
 Error damaged(const BlockFile& file, std::uint64_t offset, const std::string& what) {
-  return Error{"the journal " + file.name() + " is damaged at byte " + std::to_string(offset) +
-               ": " + what};
+  return Error{formatted("the journal {} is damaged at byte {}: {}", file.name(), offset, what)};
 }
 
 /// Returns the offset at which the missing record should be. `previous` and `next` are the valid
@@ -106,27 +106,27 @@ std::uint64_t expected_offset(const JournalShape& shape, const Found* previous, 
 }
 
 Error lost_checkpoints(const BlockFile& file, const Found& record, const JournalMark& mark) {
-  return Error{"the database is older than its journal: the record at byte " +
-               std::to_string(record.offset) + " of " + file.name() + " requires checkpoint " +
-               std::to_string(record.header.checkpoint) + " of epoch " +
-               std::to_string(record.header.epoch) + ", but the database is at checkpoint " +
-               std::to_string(mark.checkpoint) + " of epoch " + std::to_string(mark.epoch)};
+  return Error{
+      formatted("the database is older than its journal: the record at byte {} of {} requires "
+                "checkpoint {} of epoch {}, but the database is at checkpoint {} of epoch {}",
+                record.offset, file.name(), record.header.checkpoint, record.header.epoch,
+                mark.checkpoint, mark.epoch)};
 }
 
 /// Appends the record to `replayed`. Fails if it does not directly follow the previous one.
 Status take(const BlockFile& file, const JournalShape& shape, const Found& record,
             const Found* previous, Replayed& replayed) {
   if (record.header.sequence != replayed.last_sequence + 1) {
-    return damaged(file, expected_offset(shape, previous, record),
-                   "record " + std::to_string(replayed.last_sequence + 1) +
-                       " is missing or does not match its hash, but record " +
-                       std::to_string(record.header.sequence) + " follows at byte " +
-                       std::to_string(record.offset));
+    return damaged(
+        file, expected_offset(shape, previous, record),
+        formatted(
+            "record {} is missing or does not match its hash, but record {} follows at byte {}",
+            replayed.last_sequence + 1, record.header.sequence, record.offset));
   }
   std::optional<raft::Save> save = decode_save(record.payload);
   if (!save) {
     return damaged(file, record.offset,
-                   "record " + std::to_string(record.header.sequence) + " is malformed");
+                   formatted("record {} is malformed", record.header.sequence));
   }
   replayed.saves.push_back(std::move(*save));
   replayed.last_sequence = record.header.sequence;

@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
+
 namespace ticketd::store {
 namespace {
 
@@ -32,9 +34,9 @@ bool fits(const Batch& batch, const MetaRecord& record) {
 }  // namespace
 
 std::string Recovered::describe_end() const {
-  return "record " + std::to_string(batch.journal_sequence + 1) + " at the end of the journal " +
-         (end == JournalEnd::kLost ? "is damaged, and may have been acknowledged"
-                                   : "is incomplete, as after an interrupted write");
+  return formatted("record {} at the end of the journal {}", batch.journal_sequence + 1,
+                   end == JournalEnd::kLost ? "is damaged, and may have been acknowledged"
+                                            : "is incomplete, as after an interrupted write");
 }
 
 Result<Recovered> recover(const BlockFile& journal, const MetaRecord& record, Ending ending) {
@@ -43,7 +45,7 @@ Result<Recovered> recover(const BlockFile& journal, const MetaRecord& record, En
     return shape.error();
   }
   if (shape->id != record.journal_id) {
-    return Error{"the journal " + journal.name() + " belongs to another directory"};
+    return Error{formatted("the journal {} belongs to another directory", journal.name())};
   }
   Result<Replayed> replayed = replay_journal(journal, *shape, record.journal, ending);
   if (!replayed) {
@@ -51,7 +53,8 @@ Result<Recovered> recover(const BlockFile& journal, const MetaRecord& record, En
   }
   Recovered recovered{*shape, merge(std::move(replayed->saves)), replayed->end};
   if (!fits(recovered.batch, record)) {
-    return Error{"the journal " + journal.name() + " does not match the database next to it"};
+    return Error{
+        formatted("the journal {} does not match the database next to it", journal.name())};
   }
   recovered.batch.journal_sequence = replayed->last_sequence;
   recovered.batch.journal_epoch = record.journal.epoch + 1;

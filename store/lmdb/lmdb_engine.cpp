@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/layout.h"
 #include "store/lmdb/log_table.h"
@@ -67,8 +68,9 @@ void LmdbEngine::drop_log(const DatabaseError& damage) {
 
 CommitResult LmdbEngine::store(Batch& batch) {
   if (!environment_.has_name()) {
-    fatal("data.mdb in " + path_ +
-          " was deleted while the node was running, so all writes since then are lost");
+    fatal(formatted(
+        "data.mdb in {} was deleted while the node was running, so all writes since then are lost",
+        path_));
   }
   return unless_full([&] { return checkpointer_.store(batch); });
 }

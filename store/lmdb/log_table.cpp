@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/text/format.h"
 
 namespace ticketd::store {
 namespace {
@@ -42,8 +43,8 @@ std::optional<raft::Index> key_index(std::string_view key) {
 }
 
 Error damaged(std::optional<raft::Index> index, const char* what) {
-  return Error{"the log entry " + (index ? std::to_string(index->value) : std::string("?")) + " " +
-               what};
+  return Error{formatted("the log entry {} {}",
+                         index ? std::to_string(index->value) : std::string("?"), what)};
 }
 
 StoredEntry require_next(LogReader& reader, raft::Index index) {
@@ -150,8 +151,7 @@ raft::Entries all_entries(const Transaction& transaction, const Tables& tables,
 }  // namespace
 
 LogDamage::LogDamage(raft::Index index, const std::string& why)
-    : DatabaseError("the database is damaged at log entry " + std::to_string(index.value) + ": " +
-                    why) {}
+    : DatabaseError(formatted("the database is damaged at log entry {}: {}", index.value, why)) {}
 
 std::uint64_t chain_hash(std::uint64_t previous, const raft::Entry& entry) {
   thread_local std::string room;  // every entry of a checkpoint passes through here

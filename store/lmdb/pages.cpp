@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "store/files/file.h"
 #include "store/files/page_cache.h"
 
@@ -39,7 +40,7 @@ struct Damage {
 };
 
 [[noreturn]] void damage(std::uint64_t page, const std::string& what) {
-  throw Damage{"page " + std::to_string(page) + " " + what};
+  throw Damage{formatted("page {} {}", page, what)};
 }
 
 template <class T>
@@ -180,10 +181,9 @@ class Walk {
   }
 
   std::string read_unchecked(std::uint64_t number, std::uint64_t count, const Order& order) {
-    if (count == 0) damage(number, "of " + order.name + " is not an overflow page");
+    if (count == 0) damage(number, formatted("of {} is not an overflow page", order.name));
     if (number < 2 || number > meta_.last_page || count > meta_.last_page - number + 1) {
-      throw Damage{order.name + " leads to page " + std::to_string(number) +
-                   ", which is outside the file"};
+      throw Damage{formatted("{} leads to page {}, which is outside the file", order.name, number)};
     }
     for (std::uint64_t page = number; page < number + count; ++page) {
       if (seen_[page]) {
@@ -204,7 +204,7 @@ class Walk {
   std::string read_page(std::uint64_t number, std::uint64_t count, const Order& order) {
     std::string bytes = read_unchecked(number, count, order);
     if (load<std::uint64_t>(bytes, 0) != number) {
-      damage(number, "of " + order.name + " contains a wrong page number");
+      damage(number, formatted("of {} contains a wrong page number", order.name));
     }
     return bytes;
   }
@@ -237,7 +237,7 @@ class Walk {
   void skip_leaf(std::uint64_t number, Order& order) {
     const std::string page = read_unchecked(number, 1, order);
     if (++order.counted.leaf_pages == 1 && load<std::uint16_t>(page, 10) != kLeaf) {
-      damage(number, "of " + order.name + " is of the wrong type");
+      damage(number, formatted("of {} is of the wrong type", order.name));
     }
   }
 
@@ -246,14 +246,14 @@ class Walk {
     const std::string page = read_page(number, 1, order);
     const std::uint16_t flags = load<std::uint16_t>(page, 10);
     if (flags != (depth == 1 ? kLeaf : kBranch)) {
-      damage(number, "of " + order.name + " is of the wrong type");
+      damage(number, formatted("of {} is of the wrong type", order.name));
     }
     ++(depth == 1 ? order.counted.leaf_pages : order.counted.branch_pages);
     const std::size_t lower = load<std::uint16_t>(page, 12);
     const std::size_t upper = load<std::uint16_t>(page, 14);
     if (lower < kPageHeaderBytes || lower % 2 != 0 || lower > upper || upper > page_bytes_ ||
         lower == kPageHeaderBytes) {
-      damage(number, "of " + order.name + " has impossible bounds");
+      damage(number, formatted("of {} has impossible bounds", order.name));
     }
     const std::size_t count = (lower - kPageHeaderBytes) / 2;
     for (std::size_t i = 0; i < count && stopped_at_.empty(); ++i) {
@@ -292,7 +292,7 @@ class Walk {
       }
     }
     if (!inside) {
-      damage(number, "of " + order.name + " has a record that extends beyond the page");
+      damage(number, formatted("of {} has a record that extends beyond the page", order.name));
     }
     return node;
   }
@@ -303,7 +303,7 @@ class Walk {
 
   void check_key(std::string_view key, std::uint64_t number, const Order& order) const {
     if (key.empty() || key.size() > 511 || (order.integer_keys && key.size() != 8)) {
-      damage(number, "of " + order.name + " has a key with an impossible length");
+      damage(number, formatted("of {} has a key with an impossible length", order.name));
     }
   }
 
@@ -312,7 +312,7 @@ class Walk {
     if (i > 0) {  // LMDB ignores the first key of a branch page
       check_key(node.key, number, order);
       if (order.last && !below(order, *order.last, node.key)) {
-        damage(number, "of " + order.name + " is out of order");
+        damage(number, formatted("of {} is out of order", order.name));
       }
       if (!order.bound || below(order, *order.bound, node.key)) {
         order.bound = std::string(node.key);
@@ -329,7 +329,7 @@ class Walk {
     check_key(node.key, number, order);
     if ((order.last && !below(order, *order.last, node.key)) ||
         (order.bound && below(order, node.key, *order.bound))) {
-      damage(number, "of " + order.name + " is out of order");
+      damage(number, formatted("of {} is out of order", order.name));
     }
     order.last = std::string(node.key);
     ++order.counted.entries;
@@ -341,14 +341,14 @@ class Walk {
     const bool of_tables = order.name == "the table of tables";
     if ((node.flags & ~(kBigData | kSubTable)) != 0 ||
         of_tables != ((node.flags & kSubTable) != 0) || (of_tables && data.size() != kTableBytes)) {
-      damage(number, "of " + order.name + " has a record of unknown type");
+      damage(number, formatted("of {} has a record of unknown type", order.name));
     }
     if (of_tables) {
       tables_.emplace_back(std::string(node.key), load_tree(data, 0));
     }
     if (order.integer_keys) {
       if (load<std::uint64_t>(node.key, 0) > meta_.transaction) {
-        damage(number, "of " + order.name + " refers to a transaction id that is too high");
+        damage(number, formatted("of {} refers to a transaction id that is too high", order.name));
       }
       free_lists_.emplace_back(data);
     }
@@ -364,7 +364,7 @@ class Walk {
     const std::string pages = read_page(first, count, order);
     if (load<std::uint16_t>(pages, 10) != kOverflow ||
         pages.size() < kPageHeaderBytes + node.data_size) {
-      damage(number, "of " + order.name + " points to a page that is not an overflow page");
+      damage(number, formatted("of {} points to a page that is not an overflow page", order.name));
     }
     order.counted.overflow_pages += count;
     return pages.substr(kPageHeaderBytes, node.data_size);
@@ -381,8 +381,9 @@ class Walk {
     for (std::uint64_t i = 1; i <= count; ++i) {
       const std::uint64_t page = load<std::uint64_t>(list, 8 * i);
       if (page < 2 || page > meta_.last_page || page >= previous || seen_[page]) {
-        throw Damage{"the list of free pages contains page " + std::to_string(page) +
-                     ", but that page is in use or does not exist"};
+        throw Damage{formatted(
+            "the list of free pages contains page {}, but that page is in use or does not exist",
+            page)};
       }
       seen_[page] = true;
       previous = page;

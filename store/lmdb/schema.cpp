@@ -5,6 +5,7 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/journaling/journal_format.h"
 
@@ -23,7 +24,7 @@ std::uint64_t value_hash(std::string_view key, std::string_view value) {
 std::string required_value(const Transaction& transaction, Table meta, std::string_view key) {
   std::optional<std::string> value = require_intact(get_value(transaction, meta, key));
   if (!value) {
-    fatal_damage("the database lacks the value \"" + std::string(key) + "\"");
+    fatal_damage(formatted("the database lacks the value \"{}\"", key));
   }
   return *std::move(value);
 }
@@ -58,7 +59,7 @@ Result<std::optional<std::string>> get_value(const Transaction& transaction, Tab
   ByteReader in(*stored);
   const std::string_view value = in.bytes(length);
   if (in.u64() != value_hash(key, value) || !in.at_end()) {
-    return Error{"its value \"" + std::string(key) + "\" does not match its hash"};
+    return Error{formatted("its value \"{}\" does not match its hash", key)};
   }
   return std::optional<std::string>(value);
 }
@@ -95,15 +96,16 @@ Status check_schema(std::string_view value) {
     return Error{"its schema version is malformed"};
   }
   if (version < kOldestSchema) {
-    return Error{"it has schema version " + std::to_string(version) +
-                 ", which was only used by a pre-release of ticketd and is no longer supported: "
-                 "remove the data with `ticketd drop`, and start or join again"};
+    return Error{formatted(
+        "it has schema version {}, which was only used by a pre-release of ticketd and is no "
+        "longer supported: remove the data with `ticketd drop`, and start or join again",
+        version)};
   }
   if (version > raft::kNewestLogFormat) {
-    return Error{"it has schema version " + std::to_string(version) +
-                 ", but this ticketd only reads versions up to " +
-                 std::to_string(raft::kNewestLogFormat) +
-                 ": start the newer ticketd that wrote it"};
+    return Error{
+        formatted("it has schema version {}, but this ticketd only reads versions up to {}: start "
+                  "the newer ticketd that wrote it",
+                  version, raft::kNewestLogFormat)};
   }
   return {};
 }

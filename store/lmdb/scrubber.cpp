@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -14,7 +15,8 @@ namespace ticketd::store {
 
 bool Scrubber::step() {
   const Result<bool> finished = check_some();
-  if (!finished) fatal_damage("the data in " + path_ + " is damaged: " + finished.error().message);
+  if (!finished)
+    fatal_damage(formatted("the data in {} is damaged: {}", path_, finished.error().message));
   if (*finished) progress_ = {};
   return *finished;
 }

@@ -7,6 +7,7 @@
 #include <exception>
 #include <new>
 
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -25,13 +26,14 @@ constexpr int kDamagedExit = 3;
 constexpr int kUnfinishedExit = 4;
 
 Error unfinished_error(const std::string& path, const std::string& why) {
-  return Error{"the check of " + path + " did not finish: " + why +
-               ". This says nothing about the data: make sure that there is enough memory, and "
-               "try again"};
+  return Error{
+      formatted("the check of {} did not finish: {}. This says nothing about the data: make sure "
+                "that there is enough memory, and try again",
+                path, why)};
 }
 
 Error refused_error(const std::string& path, const std::string& why) {
-  return Error{"the database " + path + " cannot be used by this ticketd: " + why};
+  return Error{formatted("the database {} cannot be used by this ticketd: {}", path, why)};
 }
 
 /// A report about a database, or nullopt if it lacks what was looked for or is unreadable.
@@ -110,12 +112,13 @@ Verdict verify_in_this_process(const std::string& path, const services::StateMac
 }
 
 Result<Verified> child_verdict(const std::string& path, int status, const std::string& report) {
-  const std::string damaged = "the database " + path + " is damaged: ";
+  const std::string damaged = formatted("the database {} is damaged: ", path);
   if (WIFSIGNALED(status)) {
     const int number = WTERMSIG(status);
-    const std::string signal = "signal " + std::to_string(number) + " (" + strsignal(number) + ")";
-    return is_crash(number) ? damage_error(damaged + "the check crashed with " + signal)
-                            : unfinished_error(path, "it was killed by " + signal);
+    const std::string signal = formatted("signal {} ({})", number, strsignal(number));
+    return is_crash(number)
+               ? damage_error(formatted("{}the check crashed with {}", damaged, signal))
+               : unfinished_error(path, "it was killed by " + signal);
   }
   switch (WEXITSTATUS(status)) {
     case 0:
@@ -139,7 +142,7 @@ Error damage_error(const std::string& what) {
 }
 
 Error missing_database_error(const std::string& path) {
-  return damage_error("the database " + path + " is missing, but its journal is there");
+  return damage_error(formatted("the database {} is missing, but its journal is there", path));
 }
 
 Status verify_schema(const Environment& environment, const std::string& path) {
@@ -147,7 +150,8 @@ Status verify_schema(const Environment& environment, const std::string& path) {
     const ReadTransaction view(environment);
     const Status schema = verify_schema(view);
     return schema ? schema
-                  : damage_error("the database " + path + " is damaged: " + schema.error().message);
+                  : damage_error(
+                        formatted("the database {} is damaged: {}", path, schema.error().message));
   } catch (const Refused& refused) {
     return refused_error(path, refused.why.message);
   }
@@ -184,7 +188,7 @@ Result<Verified> verify_directory(const std::string& directory,
 } catch (const std::bad_alloc&) {
   return unfinished_error(directory, "out of memory");
 } catch (const DatabaseError& error) {
-  return Error{"cannot read the database in " + directory + ": " + error.what()};
+  return Error{formatted("cannot read the database in {}: {}", directory, error.what())};
 }
 
 bool holds_our_schema(const std::string& path) {

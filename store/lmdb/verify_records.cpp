@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/format.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
 #include "store/files/seal.h"
@@ -44,13 +45,13 @@ Result<std::string> get_required(const Transaction& transaction, const Tables& t
   }
   if (!*value) {
     // Do not treat a missing value as empty: a node that forgets its term could vote twice.
-    return Error{"its value \"" + std::string(key) + "\" is missing"};
+    return Error{formatted("its value \"{}\" is missing", key)};
   }
   return **std::move(value);
 }
 
 Error bad_entry(raft::Index index, const std::string& what) {
-  return Error{"log entry " + std::to_string(index.value) + " " + what};
+  return Error{formatted("log entry {} {}", index.value, what)};
 }
 
 Status verify_log(const Transaction& transaction, const Tables& tables, const MetaRecord& record,
@@ -91,8 +92,8 @@ Status verify_log(const Transaction& transaction, const Tables& tables, const Me
     count.add();
   }
   if (index != record.last_index || chain != record.last_chain) {
-    return bad_entry(
-        index + 1, "is missing: the log should end at " + std::to_string(record.last_index.value));
+    return bad_entry(index + 1,
+                     formatted("is missing: the log should end at {}", record.last_index.value));
   }
   if (bytes != record.log_bytes) {
     return Error{"the size of the log does not match its record"};
@@ -131,8 +132,8 @@ Status verify_state(const Transaction& transaction, const Tables& tables, const 
   }
   while (const std::optional<RecordView> each = state->next_record()) {
     if (!machines.accept(each->key, each->value)) {
-      return Error{"record " + std::to_string(census.records()) +
-                   " of the state, in key order, is malformed"};
+      return Error{
+          formatted("record {} of the state, in key order, is malformed", census.records())};
     }
     machines.count(each->key, each->value, census);
     count.add();
@@ -172,7 +173,7 @@ Result<Recovered> read_journal(const std::string& directory, const Transaction& 
   const std::string path = in_directory(directory, kJournalFile);
   if (!exists(path)) {
     if (record.journal.epoch == 0) return Recovered{};
-    return damage_error("the journal " + path + " is missing");
+    return damage_error(formatted("the journal {} is missing", path));
   }
   const Result<File> journal = File::open(path, File::Mode::kRead);
   if (!journal) {
@@ -276,8 +277,8 @@ Result<Verified> verify_journal(const std::string& directory, const Environment&
   const Result<Recovered> journal = read_journal(directory, view, tables);
   if (!journal) return journal.error();
   if (journal->end == JournalEnd::kLost) verified.journal_damage = journal->describe_end();
-  verified.contents = machines.summary(record.position) + ", and the log up to entry " +
-                      std::to_string(record.last_index.value);
+  verified.contents = formatted("{}, and the log up to entry {}", machines.summary(record.position),
+                                record.last_index.value);
   return verified;
 }
 

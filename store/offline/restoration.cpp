@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "store/files/durable.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
@@ -65,8 +66,9 @@ Status write(const DiskOptions& options, SnapshotReader& snapshot, const Foundin
     return {};
   } catch (const DatabaseError& error) {
     if (!is_full(error, options.path)) throw;
-    return Error{"no space for the backup in " + options.path + " (" + error.what() +
-                 "): choose a larger --db-size, or free up disk space"};
+    return Error{formatted(
+        "no space for the backup in {} ({}): choose a larger --db-size, or free up disk space",
+        options.path, error.what())};
   }
 }
 

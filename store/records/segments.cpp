@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/key_order.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "services/limits.h"
 #include "store/records/change_format.h"
@@ -107,7 +108,8 @@ Status Segments::Segment::read(const StateView& table, std::string& records) con
   const bool is_whole = write_records(table, after, last, kSegmentBytesMax, out);
   records = out.take();
   if (is_whole && hash64(records) == checksum) return {};
-  return Error{"the records of segment " + hex(hash64(last)) + " do not match their checksum"};
+  return Error{
+      formatted("the records of segment {} do not match their checksum", hex(hash64(last)))};
 }
 
 Result<Segments> Segments::load(const StateView& table, std::uint64_t checksum) {

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/text/format.h"
 
 namespace ticketd::store {
 namespace {
@@ -36,8 +37,9 @@ std::string encode(const BackupPreface& preface) {
 
 Result<BackupFile> BackupFile::open(const ReadableFile& file) {
   const std::string quoted = "'" + file.name() + "'";
-  const Error damaged{"the backup " + quoted +
-                      " is damaged or truncated: its header is unreadable. Use another backup"};
+  const Error damaged{formatted(
+      "the backup {} is damaged or truncated: its header is unreadable. Use another backup",
+      quoted)};
   std::string bytes(std::min<std::uint64_t>(file.size(), kBackupPrologueBytes), '\0');
   if (Status read = file.read(0, bytes); !read) return read.error();
   if (!bytes.starts_with(kMagic)) {
@@ -49,9 +51,10 @@ Result<BackupFile> BackupFile::open(const ReadableFile& file) {
   const std::size_t length = prologue.u32();
   if (!prologue.ok()) return damaged;
   if (version > kBackupVersion) {
-    return Error{"the backup " + quoted + " has format " + std::to_string(version) +
-                 ", but this ticketd only reads formats up to " + std::to_string(kBackupVersion) +
-                 ": use the newer ticketd that wrote it"};
+    return Error{
+        formatted("the backup {} has format {}, but this ticketd only reads formats up to {}: use "
+                  "the newer ticketd that wrote it",
+                  quoted, version, kBackupVersion)};
   }
   if (version == 0 || length < kBackupPrologueBytes + kChecksumBytes || length > kPrefaceBytesMax ||
       length > file.size()) {

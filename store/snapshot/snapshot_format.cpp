@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "services/limits.h"
 #include "store/lmdb/schema.h"
 
@@ -130,8 +131,7 @@ Status SnapshotWriter::finish() {
 }
 
 Error SnapshotReader::bad(const std::string& what) const {
-  return Error{"the snapshot " + file_->name() + " has " + what + " at byte " +
-               std::to_string(offset_)};
+  return Error{formatted("the snapshot {} has {} at byte {}", file_->name(), what, offset_)};
 }
 
 Result<SnapshotReader> SnapshotReader::open(const ReadableFile& file,
@@ -150,12 +150,16 @@ Result<SnapshotReader> SnapshotReader::open(const ReadableFile& file,
     return reader.bad("no valid header");
   }
   if (version < kOldestSnapshotVersion) {
-    return Error{"the snapshot " + file.name() + " has format version " + std::to_string(version) +
-                 ", which was only used by a pre-release of ticketd and is no longer supported"};
+    return Error{
+        formatted("the snapshot {} has format version {}, which was only used by a pre-release of "
+                  "ticketd and is no longer supported",
+                  file.name(), version)};
   }
   if (version > kSnapshotVersion) {
-    return Error{"the snapshot " + file.name() + " has format version " + std::to_string(version) +
-                 ", which is too new for this ticketd. Use a newer ticketd"};
+    return Error{
+        formatted("the snapshot {} has format version {}, which is too new for this ticketd. Use a "
+                  "newer ticketd",
+                  file.name(), version)};
   }
   bytes.resize(length);
   if (Status read = file.read(0, bytes); !read) {

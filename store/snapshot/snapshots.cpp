@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/log/log_event.h"
 #include "base/log/logger.h"
+#include "base/text/format.h"
 #include "base/text/hex.h"
 #include "services/limits.h"
 #include "store/files/durable.h"
@@ -25,9 +26,8 @@ constexpr std::size_t kFlushBytes = 32 << 20;
 constexpr std::size_t kChunkBytesMax = 4 << 20;
 
 std::string file_name(const SnapshotHeader& header) {
-  return std::string(kSnapshotPrefix) + std::to_string(header.snapshot_id().index.value) + "-" +
-         std::to_string(header.snapshot_id().term.value) + "-" + hex(header.file_id) +
-         std::string(kSnapshotSuffix);
+  return formatted("{}{}-{}-{}{}", kSnapshotPrefix, header.snapshot_id().index.value,
+                   header.snapshot_id().term.value, hex(header.file_id), kSnapshotSuffix);
 }
 
 }  // namespace

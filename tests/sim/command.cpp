@@ -11,6 +11,7 @@
 #include <string>
 #include <thread>
 
+#include "base/text/format.h"
 #include "tests/sim/parallel.h"
 #include "tests/sim/run.h"
 #include "tests/sim/script/scenario.h"
@@ -119,7 +120,7 @@ void describe_options(CLI::App& app, Given& given) {
   for (std::size_t i = 0; i < workload_types().size(); ++i) {
     const WorkloadType& type = workload_types()[i];
     app.add_option(type.option(), given.overrides.workload_clients[i],
-                   "Number of clients of the " + std::string(type.name) + " service")
+                   formatted("Number of clients of the {} service", type.name))
         ->check(CLI::Range(0, 100));
   }
   app.add_option("--operations,--steps", given.overrides.operations,

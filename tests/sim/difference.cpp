@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
+
 namespace ticketd::sim {
 namespace {
 
@@ -29,7 +31,7 @@ class FieldTexts {
     other.add("", expected);
     const auto [wrong, right] = std::ranges::mismatch(one.texts_, other.texts_);
     if (wrong == one.texts_.end()) return {};
-    return wrong->first.substr(1) + " is " + wrong->second + ", expected " + right->second;
+    return formatted("{} is {}, expected {}", wrong->first.substr(1), wrong->second, right->second);
   }
 
  private:
@@ -77,8 +79,7 @@ class FieldTexts {
   template <class Value>
   void add(const std::string& path, const std::vector<Value>& values) {
     add(path + ".size", values.size());
-    for (std::size_t i = 0; i < values.size(); ++i)
-      add(path + '[' + std::to_string(i) + ']', values[i]);
+    for (std::size_t i = 0; i < values.size(); ++i) add(formatted("{}[{}]", path, i), values[i]);
   }
   template <class... Fields>
   void add_fields(const std::string& path, std::string_view names, const Fields&... fields) {

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "store/journaling/journal_format.h"
 #include "tests/sim/workload.h"
 
@@ -139,15 +140,15 @@ Plan draw_plan(std::uint64_t seed, const Overrides& overrides) {
 
 std::string command_line(const Plan& plan) {
   const auto option = [](const char* name, std::uint64_t value) {
-    return std::string(" --") + name + " " + std::to_string(value);
+    return formatted(" --{} {}", name, value);
   };
   std::string line = "ticketd-sim" + option("seed", plan.seed);
   if (plan.calm) line += " --calm";
-  line += " --faults " + plan.faults.names() + option("nodes", plan.voters) +
-          option("learners", plan.learners) + option("clients", plan.clients) +
-          option("sequences", plan.sequences);
+  line += formatted(" --faults {}{}{}{}{}", plan.faults.names(), option("nodes", plan.voters),
+                    option("learners", plan.learners), option("clients", plan.clients),
+                    option("sequences", plan.sequences));
   for (std::size_t i = 0; i < workload_types().size(); ++i) {
-    line += " " + workload_types()[i].option() + " " + std::to_string(plan.workload_clients[i]);
+    line += formatted(" {} {}", workload_types()[i].option(), plan.workload_clients[i]);
   }
   return line + option("operations", plan.operations) + option("time-ms", plan.time_ms);
 }

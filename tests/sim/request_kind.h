@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/format.h"
 #include "services/answer.h"
 
 namespace ticketd::sim {
@@ -48,10 +49,10 @@ inline bool is_served(const Response& response) {
 
 inline std::string text_of(const Response& response) {
   if (const auto* refusal = std::get_if<services::Refusal>(&response)) {
-    return "refused (" + refusal->message + ")";
+    return formatted("refused ({})", refusal->message);
   }
   const auto* unknown = std::get_if<services::Unknown>(&response);
-  return unknown != nullptr ? "left unknown (" + unknown->message + ")" : "served";
+  return unknown != nullptr ? formatted("left unknown ({})", unknown->message) : "served";
 }
 
 /// One kind of request to a service, with a function that sends an example. A healthy cluster
@@ -74,7 +75,7 @@ inline constexpr const char* kExample = "way";
 
 /// Returns a different name for each number.
 inline std::string example_name(std::uint64_t number) {
-  return std::string(kExample) + "-" + std::to_string(number);
+  return formatted("{}-{}", kExample, number);
 }
 
 }  // namespace ticketd::sim

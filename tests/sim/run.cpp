@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "base/text/format.h"
 #include "tests/sim/founding/founding.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
@@ -97,7 +98,7 @@ bool run_one(const Plan& plan, const Output& output, Statistics& total) {
 }
 
 bool run_founding(std::uint64_t seed, const Output& output) {
-  const std::string line = "ticketd-sim --founding --seed " + std::to_string(seed);
+  const std::string line = formatted("ticketd-sim --founding --seed {}", seed);
   set_reproduction(line);
   Founding founding(seed, output.trace);
   try {

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "store/files/durable.h"
 #include "tests/sim/checks/convergence_checks.h"
@@ -78,7 +79,7 @@ Simulation::~Simulation() = default;
 Process& Simulation::add_process(raft::NodeId node) {
   const auto index = static_cast<std::uint32_t>(processes_.size());
   require(index < kMaxProcesses, "too many processes");
-  const std::string address = "10.0.0." + std::to_string(index) + ":9000";
+  const std::string address = formatted("10.0.0.{}:9000", index);
   processes_.push_back(std::make_unique<Process>(*this, index, node, address));
   return *processes_.back();
 }
@@ -418,7 +419,7 @@ std::string Simulation::describe() const {
       for (const raft::FollowerStatus& follower : node.followers(process->local_now())) {
         out << "\n    follower " << follower.id << ' ' << to_string(follower.state) << " match "
             << follower.match_index << " next " << follower.next_index << " heard "
-            << (follower.last_heard ? std::to_string(*follower.last_heard) + " us ago" : "never");
+            << (follower.last_heard ? formatted("{} us ago", *follower.last_heard) : "never");
       }
     } else {
       out << (process->removed() ? " removed" : " down");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/lists/documents/rows.h"
 #include "cli/lists/guesses/advice.h"
 #include "cli/lists/guesses/questions.h"
@@ -125,10 +126,11 @@ class DocumentReader {
     }
     for (const auto& [role, title] : options_.titles) {
       if (!is_among(title, columns_.titles()))
-        return Error{"no single column has the title " + in_quotes(title) + "."};
+        return Error{formatted("no single column has the title {}.", in_quotes(title))};
     }
-    return Error{"name the columns of this list with --column. The series has the format " +
-                 rules_.numberings.begin()->second.definition().format + "."};
+    return Error{
+        formatted("name the columns of this list with --column. The series has the format {}.",
+                  rules_.numberings.begin()->second.definition().format)};
   }
 
   // --- Lines -------------------------------------------------------------------------------------
@@ -308,7 +310,8 @@ class DocumentReader {
     const std::set<std::string>& others = list_.other_series;
     if (!notes_.doubts.empty()) return Error{empty + ":\n  " + notes_.doubts.text()};
     if (!rules_.all_series_exist(others))
-      return Error{empty + ": its column series has only " + series::some_names(others)};
+      return Error{
+          formatted("{}: its column series has only {}", empty, series::some_names(others))};
     if (has_lines_below_header_ && others.empty()) return Error{empty};
     list_.warnings.push_back("Warning: " + empty);
     return {};
@@ -325,8 +328,8 @@ class DocumentReader {
     if (!is_import_) return ask("unused-references", overlooked_references(*profile_));
     ask("unclear-columns", overlooked_voids(*profile_));
     if (const ColumnProfile* types = profile_->mixed_types())
-      list_.warnings.push_back("Warning: the lines differ in the column " +
-                               in_quotes(types->title) + "." + std::string(kAdviceForMixedSeries));
+      list_.warnings.push_back(formatted("Warning: the lines differ in the column {}.{}",
+                                         in_quotes(types->title), kAdviceForMixedSeries));
     const auto [text, is_harmless] = unmatched_voids(*profile_);
     if (is_harmless) return list_.warnings.push_back("Warning: " + text);
     ask("unmatched-option", text);

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "services/series/records.h"
 
 namespace ticketd::cli {
@@ -35,7 +36,7 @@ std::string packed_fields(const Listed& listed) {
 }  // namespace
 
 std::string Listed::where() const {
-  return "line " + std::to_string(line) + (file.empty() ? "" : " of '" + escaped(file) + "'");
+  return formatted("line {}{}", line, file.empty() ? "" : formatted(" of '{}'", escaped(file)));
 }
 
 void PackedList::add(const Listed& listed) {

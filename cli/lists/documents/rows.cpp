@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/options/values.h"
 #include "services/series/text/words.h"
 
@@ -66,8 +67,10 @@ Status RowReader::read_draft(const ListRow& row, OneSeries& one) {
     return skip_counted(notes_.unnumbered);
   // Many billing programs number their drafts. Such a number is used, and must not come again.
   if (options_.describes_export()) return add(row, series::State::kIssued, true, one);
-  return Error{"this draft has the number " + in_quotes(content_of(row.number)) +
-               ": if ticketd issued it, write the state issued. Otherwise leave the number out"};
+  return Error{
+      formatted("this draft has the number {}: if ticketd issued it, write the state issued. "
+                "Otherwise leave the number out",
+                in_quotes(content_of(row.number)))};
 }
 
 Status RowReader::add(const ListRow& row, series::State state, bool has_number, OneSeries& one) {
@@ -106,9 +109,10 @@ Result<Listed> RowReader::read_number(const ListRow& row, OneSeries& one) {
   if (!read) return read;
   const std::string& period = read->place.period;
   if (is_digits(number) && !period.empty() && !row.period.is_blank() && period != period_of(row)) {
-    return Error{in_quotes(number) + " is a number of period " + period +
-                 ", but the column period has " + in_quotes(period_of(row)) +
-                 ": write the whole text of the number, and leave that column out"};
+    return Error{
+        formatted("{} is a number of period {}, but the column period has {}: write the whole text "
+                  "of the number, and leave that column out",
+                  in_quotes(number), period, in_quotes(period_of(row)))};
   }
   if (!is_import_) return read;
   if (Status exact = exact_.check(number, *read, one.numbering); !exact) return exact.error();
@@ -156,14 +160,13 @@ void RowReader::report_repetition(const OneSeries& one, const Listed& listed, st
   if (treatment == Treatment::kDrop) return;
   const std::string text =
       listed.text(one.numbering) + " is on an earlier line too, and counts once";
-  if (treatment == Treatment::kNote)
-    return notes_.merged.add("line " + std::to_string(line) + ": " + text);
+  if (treatment == Treatment::kNote) return notes_.merged.add(formatted("line {}: {}", line, text));
   doubt(
       {.kind = "repeated", .line = line, .text = text, .series = one.name, .place = listed.place});
 }
 
 void RowReader::doubt(SkippedLine line) {
-  line.text.insert(0, "line " + std::to_string(line.line) + ": ");
+  line.text.insert(0, formatted("line {}: ", line.line));
   if (rules_.use != ListUse::kCheck) return notes_.doubts.add(line.text);
   line.file = list_.files.back().path;
   list_.skipped.push_back(std::move(line));

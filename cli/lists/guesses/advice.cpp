@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/format.h"
 #include "cli/lists/guesses/titles.h"
 #include "cli/options/values.h"
 #include "services/series/text/words.h"
@@ -16,7 +17,7 @@ constexpr std::size_t kColumnsShownMax = 40;
 std::string command_with(const ListOptions& options) {
   std::string command = options.command_head;
   for (const auto& [role, title] : options.titles)
-    command += " --column " + name_of(role) + "=" + series::shell_word(title);
+    command += formatted(" --column {}={}", name_of(role), series::shell_word(title));
   for (const std::string& word : options.void_words)
     command += " --void " + series::shell_word(word);
   for (const std::string& word : options.draft_words)
@@ -86,7 +87,7 @@ std::string sample_of(const ColumnProfile& column, bool is_counted) {
   line.resize(std::max(line.size(), kTitleWidth), ' ');
   if (!is_counted) return line + " " + in_quotes(column.example);
   for (const auto& [value, uses] : column.values)
-    line += " " + in_quotes(value) + " (" + std::to_string(uses.all) + ")";
+    line += formatted(" {} ({})", in_quotes(value), uses.all);
   return line;
 }
 
@@ -111,7 +112,7 @@ std::string table_of_columns(const ListProfile& profile) {
     }
   }
   if (hidden == 0) return text;
-  return text + "\n  ... and " + std::to_string(hidden) + " more, without numbers or dates";
+  return formatted("{}\n  ... and {} more, without numbers or dates", text, hidden);
 }
 
 /// Says what the user must still decide about a role.
@@ -120,8 +121,9 @@ std::string open_choice(const ListProfile& profile, ColumnRole role) {
   if (profile.choice(role) != nullptr) return {};
   const std::set<std::string> titles = possible_titles(profile, role);
   if (titles.size() > (role == kNumber ? 1U : 0U)) {
-    return "\nChoose the " + name_of(role) + ": replace its TITLE below with one of " +
-           series::some_names(titles) + (role == kNumber ? "." : ", or remove that option.");
+    return formatted("\nChoose the {}: replace its TITLE below with one of {}{}", name_of(role),
+                     series::some_names(titles),
+                     role == kNumber ? "." : ", or remove that option.");
   }
   if (role == kNumber) {
     return "\nNo column clearly has the numbers. Replace TITLE below. If they do not fit the "
@@ -154,14 +156,15 @@ std::string advice_on_columns(const ListProfile& profile) {
     text +=
         "\nChoose the type of the series: replace VALUE below, or remove --where if all types "
         "share it.";
-    options.command_tail.insert(0, " --where " + series::shell_word(types->title) + "=VALUE");
+    options.command_tail.insert(0,
+                                formatted(" --where {}=VALUE", series::shell_word(types->title)));
   }
   if (has_one_order)
-    return text + "\nIf these are the right columns, run:\n  " + command_with(options);
+    return formatted("{}\nIf these are the right columns, run:\n  {}", text, command_with(options));
   for (const DateOrder each : order.orders()) {
     options.date_order = each;
-    text += "\nIf these are the right columns, and " + order.example(each) + ", run:\n  " +
-            command_with(options);
+    text += formatted("\nIf these are the right columns, and {}, run:\n  {}", order.example(each),
+                      command_with(options));
   }
   return text;
 }

@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "cli/lists/guesses/profile.h"
 #include "cli/lists/guesses/titles.h"
@@ -65,7 +66,7 @@ std::string counter_format_of(const DigitRuns& runs, bool may_have_date) {
   for (const DigitRun& run : runs) {
     const std::string_view counter = run.digits.substr(date_size);
     if (counter.starts_with('0') || !date.empty())
-      return date + "{number:" + std::to_string(counter.size()) + "}";
+      return formatted("{}{{number:{}}}", date, counter.size());
   }
   return "{number}";
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/lists/guesses/titles.h"
 #include "cli/lists/table/cells.h"
 #include "cli/options/values.h"
@@ -49,9 +50,11 @@ std::string overlooked_voids(const ListProfile& profile) {
     if (&column != states && (!may_have_states || has_stem(column.words, kOtherStatusStems)))
       continue;
     const auto question = [&column](const std::string& mark, const std::string& word) {
-      return "Documents with " + mark + " in the column " + in_quotes(column.title) +
-             " would count as issued. If they are void, use --column state=" +
-             series::shell_word(column.title) + " --void " + series::shell_word(word) + ".";
+      return formatted(
+          "Documents with {} in the column {} would count as issued. If they are void, use "
+          "--column state={} --void {}.",
+          mark, in_quotes(column.title), series::shell_word(column.title),
+          series::shell_word(word));
     };
     for (const std::string& word : column.values_that_say(kVoidStems)) {
       if (column.values.at(word).issued > 0 && !is_among(word, profile.options().draft_words))
@@ -84,9 +87,8 @@ UnmatchedVoid unmatched_voids(const ListProfile& profile) {
                              });
   for (const std::string& word : options.void_words) {
     if (unexplained.empty() || profile.has_state(word)) continue;
-    return {"--void " + series::shell_word(word) +
-                " matches no line, and these states would count as issued: " +
-                series::some_names(unexplained) + ".",
+    return {formatted("--void {} matches no line, and these states would count as issued: {}.",
+                      series::shell_word(word), series::some_names(unexplained)),
             are_all_known};
   }
   return {};
@@ -101,9 +103,10 @@ std::string overlooked_references(const ListProfile& profile) {
     if (!column.named_as && may_have_references(column, *numbers)) titles.insert(column.title);
   }
   if (titles.empty()) return {};
-  return "No column is the reference, so a repeated take could give a document a second number. If "
-         "one of these columns has the references, add --column reference=TITLE: " +
-         series::some_names(titles) + ".";
+  return formatted(
+      "No column is the reference, so a repeated take could give a document a second number. If "
+      "one of these columns has the references, add --column reference=TITLE: {}.",
+      series::some_names(titles));
 }
 
 }  // namespace ticketd::cli

@@ -1,5 +1,6 @@
 #include "cli/lists/lines/bad_lines.h"
 
+#include "base/text/format.h"
 #include "cli/lists/lines/treatment.h"
 #include "cli/lists/table/cells.h"
 #include "cli/options/values.h"
@@ -9,20 +10,20 @@ namespace {
 
 Error wrong_columns(std::string_view line, std::size_t size, const LineContext& context) {
   const std::size_t expected = context.columns.size();
-  const std::string has =
-      in_quotes(line) + " has " + (size == 1 ? "one column" : std::to_string(size) + " columns");
+  const std::string has = formatted("{} has {}", in_quotes(line),
+                                    size == 1 ? "one column" : formatted("{} columns", size));
   if (expected > 2) {
-    return Error{"the header has " + std::to_string(expected) + " columns, but " + has +
-                 (size < expected ? ": give each line all of its cells, even empty ones"
-                                  : ": put cells that contain the separator in double "
-                                    "quotes, or add the missing titles")};
+    return Error{formatted("the header has {} columns, but {}{}", expected, has,
+                           size < expected ? ": give each line all of its cells, even empty ones"
+                                           : ": put cells that contain the separator in double "
+                                             "quotes, or add the missing titles")};
   }
   if (size == 1 && context.is_at_top)
-    return Error{"expected a reference and a number, but " + has +
-                 ". Numbers alone need the header number"};
-  return Error{
-      "expected a reference and a number, but " + has +
-      (size > 2 ? ". Further columns need a header with the names reference and number" : "")};
+    return Error{formatted(
+        "expected a reference and a number, but {}. Numbers alone need the header number", has)};
+  return Error{formatted(
+      "expected a reference and a number, but {}{}", has,
+      size > 2 ? ". Further columns need a header with the names reference and number" : "")};
 }
 
 }  // namespace
@@ -57,11 +58,11 @@ std::string note_on_skipping(const ListLine& line, LineKind kind, const LineCont
     if (kind == kPlaceholder) return number + " is not a number";
     if (kind == kUnselected) return number + " fits the series, but --where leaves it out";
     if (kind == kOtherFormat)
-      return number + " is skipped, because it does not begin like the format " +
-             context.numbers.of(*line.row)->format();
+      return formatted("{} is skipped, because it does not begin like the format {}", number,
+                       context.numbers.of(*line.row)->format());
   }
-  return "skipped the " + std::string(treatments_of(kind).name) + " " +
-         in_quotes(without_padding(line.text));
+  return formatted("skipped the {} {}", treatments_of(kind).name,
+                   in_quotes(without_padding(line.text)));
 }
 
 }  // namespace ticketd::cli

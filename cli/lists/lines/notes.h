@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "base/text/format.h"
 
 namespace ticketd::cli {
 
@@ -16,9 +17,8 @@ class SomeMessages {
   }
   bool empty() const { return count_ == 0; }
   std::string text() const {
-    return count_ <= kShownMax
-               ? text_
-               : text_ + "\n  ... and " + std::to_string(count_ - kShownMax) + " more";
+    return count_ <= kShownMax ? text_
+                               : formatted("{}\n  ... and {} more", text_, count_ - kShownMax);
   }
 
  private:
@@ -42,7 +42,7 @@ struct ListNotes {
   bool has_other_formats = false;
 
   std::string at_line(const std::string& text) const {
-    return "line " + std::to_string(line_number) + ": " + text;
+    return formatted("line {}: {}", line_number, text);
   }
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/lists/table/cells.h"
 #include "cli/options/values.h"
 #include "services/series/checks.h"
@@ -49,8 +50,8 @@ Result<Listed> NumberReader::read(std::string_view cell, std::string_view period
   has_two_meanings_ = has_two_meanings_ || (text && digits && text->place != *digits);
   has_bare_digits_ = has_bare_digits_ || !text;
   if (has_two_meanings_ && has_bare_digits_) {
-    return Error{"only some numbers have the format " + numbering_.definition().format +
-                 ": write all of them in that format"};
+    return Error{formatted("only some numbers have the format {}: write all of them in that format",
+                           numbering_.definition().format)};
   }
   if (text) return Listed{.place = text->place, .imprint = text->imprint};
   return Listed{
@@ -78,8 +79,10 @@ Error NumberReader::not_a_number(std::string_view cell) const {
   const series::Definition& definition = numbering_.definition();
   if (const auto printed = numbering_.read(cell);
       printed && printed->place.number > definition.max) {
-    return Error{in_quotes(cell) + " is above the max of " + std::to_string(definition.max) +
-                 ": if the max was raised, create the series again with the higher one"};
+    return Error{
+        formatted("{} is above the max of {}: if the max was raised, create the series again with "
+                  "the higher one",
+                  in_quotes(cell), definition.max)};
   }
   std::string text = in_quotes(cell) + std::string(kNotInFormat) + definition.format;
   if (numbering_.current_format() > 0) text += ", or in an earlier one";
@@ -94,20 +97,20 @@ Status ExactNumbers::check(std::string_view cell, const Listed& listed,
   const std::string counter = std::to_string(listed.place.number);
   if (!listed.is_bare && digits == counter) return {};  // it is both
   if (listed.is_bare && digits != counter && digits.size() != numbering.format().width()) {
-    return Error{in_quotes(cell) + " would be recorded as " + listed.text(numbering) +
-                 ": add --replace, and a --format with {number:" + std::to_string(digits.size()) +
-                 "}"};
+    return Error{
+        formatted("{} would be recorded as {}: add --replace, and a --format with {{number:{}}}",
+                  in_quotes(cell), listed.text(numbering), digits.size())};
   }
   if (const std::string& other = listed.is_bare ? first_printed_ : first_counter_; !other.empty()) {
     return Error{
-        "only one of " + in_quotes(cell) + " and " + in_quotes(other) + " has the format " +
-        numbering.definition().format +
-        ". If the other is not a document of this series, delete its line, or leave it out "
-        "with --where"};
+        formatted("only one of {} and {} has the format {}. If the other is not a document of this "
+                  "series, delete its line, or leave it out with --where",
+                  in_quotes(cell), in_quotes(other), numbering.definition().format)};
   }
   if (std::string& first = listed.is_bare ? first_counter_ : first_printed_; first.empty()) {
     first = cell;
-    if (listed.is_bare) note_ = "the counter " + in_quotes(cell) + " is " + listed.text(numbering);
+    if (listed.is_bare)
+      note_ = formatted("the counter {} is {}", in_quotes(cell), listed.text(numbering));
   }
   return {};
 }

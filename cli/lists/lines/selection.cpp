@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/lists/table/cells.h"
 #include "cli/options/values.h"
 #include "services/series/text/words.h"
@@ -30,9 +31,9 @@ Status LineSelection::use_header(const ListColumns& header) {
     }
     by_column_.clear();
     const std::set<std::string> titles(header.titles().begin(), header.titles().end());
-    return Error{
-        "--where: no single column has the title " + in_quotes(title) +
-        (titles.empty() ? ": add a header" : ". The titles are " + series::some_names(titles))};
+    return Error{formatted(
+        "--where: no single column has the title {}{}", in_quotes(title),
+        titles.empty() ? ": add a header" : ". The titles are " + series::some_names(titles))};
   }
   return {};
 }
@@ -68,14 +69,15 @@ Status LineSelection::check() const {
 std::string LineSelection::unmatched() const {
   for (const auto& [given, has_matched, seen] : conditions_) {
     if (has_matched || seen.empty()) continue;
-    return "--where " + series::shell_word(given.title) + "=" + series::shell_word(given.value) +
-           " matches no line. That column has values such as " + series::some_names(seen);
+    return formatted("--where {}={} matches no line. That column has values such as {}",
+                     series::shell_word(given.title), series::shell_word(given.value),
+                     series::some_names(seen));
   }
   return {};
 }
 
 void LineSelection::describe(std::vector<std::string>& notes) const {
-  if (left_out_ > 0) notes.push_back("lines that --where leaves out: " + std::to_string(left_out_));
+  if (left_out_ > 0) notes.push_back(formatted("lines that --where leaves out: {}", left_out_));
 }
 
 }  // namespace ticketd::cli

@@ -5,6 +5,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/text_file.h"
 #include "base/utf8.h"
 #include "cli/options/values.h"
@@ -41,7 +42,7 @@ Result<std::string> reference_in(const ListRow& row, bool is_register) {
   Result<std::string> reference = unescaped(written);
   if (!reference) return Error{reference.error().message + ": write a backslash as \\x5c"};
   const auto refusal = [&reference](const std::string& why) {
-    return Error{"the reference '" + escaped_with_blanks(*reference) + "' " + why};
+    return Error{formatted("the reference '{}' {}", escaped_with_blanks(*reference), why)};
   };
   if (has_raw_bytes(written))
     return refusal("has control characters: check --encoding, or write each of them as \\xHH");
@@ -84,8 +85,10 @@ Result<std::optional<series::State>> state_in(const ListRow& row, const ListOpti
   if (word == "lost" && row.reference.is_blank()) return std::optional(State::kLost);
   if (word == "before" && row.reference.is_blank()) return std::optional(State::kBefore);
   if (word == "gap" && row.reference.is_blank()) return std::optional(State::kGap);
-  return Error{"the state " + in_quotes(written) +
-               " is unknown: write issued, void or draft, or name the words for void with --void"};
+  return Error{
+      formatted("the state {} is unknown: write issued, void or draft, or name the words for void "
+                "with --void",
+                in_quotes(written))};
 }
 
 Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& dates,
@@ -102,8 +105,9 @@ Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& 
     const std::optional<DateReadings> readings = text.empty() ? DateReadings{} : read_date(text);
     if (!readings) return Error{in_quotes(text) + " is not a date: write it as YYYY-MM-DD"};
     if (!text.empty() && !dates.add(*readings, text, is_allowed)) {
-      return Error{"the date " + in_quotes(text) +
-                   " has another order than --date-order or the dates above it"};
+      return Error{
+          formatted("the date {} has another order than --date-order or the dates above it",
+                    in_quotes(text))};
     }
     listed.date = readings->front();
     if (std::ranges::count(*readings, readings->front()) < std::ssize(*readings))
@@ -112,8 +116,8 @@ Status read_details(const ListRow& row, const ListColumns& columns, DateColumn& 
   if (!row.fingerprint) return {};
   const std::string& fingerprint = listed.fingerprint.emplace(value_in(*row.fingerprint));
   if (is_converted_number(fingerprint) && !columns.is_register()) {
-    return Error{"the fingerprint " + in_quotes(fingerprint) +
-                 " looks like a number that a spreadsheet has changed"};
+    return Error{formatted("the fingerprint {} looks like a number that a spreadsheet has changed",
+                           in_quotes(fingerprint))};
   }
   return fingerprint.empty() ? Status() : series::check_fingerprint(fingerprint);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/options/values.h"
 
 namespace ticketd::cli {
@@ -182,7 +183,8 @@ std::vector<std::string> ListColumns::description() const {
     const auto at = positions_[i];
     if (!at) continue;
     const std::string role(kColumnRoles[i]);
-    used += ", " + (titles_[*at] == role ? role : in_quotes(titles_[*at]) + " as " + role);
+    used +=
+        ", " + (titles_[*at] == role ? role : formatted("{} as {}", in_quotes(titles_[*at]), role));
   }
   if (!has(ColumnRole::kReference)) used += ", none as reference";
   std::size_t count = 0;
@@ -190,8 +192,7 @@ std::vector<std::string> ListColumns::description() const {
     if (std::ranges::count(positions_, std::optional(i)) == 0 && ++count <= kIgnoredShownMax)
       ignored += ", " + in_quotes(titles_[i]);
   }
-  if (count > kIgnoredShownMax)
-    ignored += " and " + std::to_string(count - kIgnoredShownMax) + " more";
+  if (count > kIgnoredShownMax) ignored += formatted(" and {} more", count - kIgnoredShownMax);
   std::vector<std::string> lines{"columns used:" + used.substr(1)};
   if (count > 0) lines.push_back("columns ignored:" + ignored.substr(1));
   return lines;

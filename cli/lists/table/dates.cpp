@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "cli/lists/table/table_line.h"
 #include "cli/options/values.h"
 #include "services/series/numbering/numbering.h"
@@ -197,7 +198,8 @@ bool DateColumn::needs_example(DateOrder order) const {
 }
 
 std::string DateColumn::example(DateOrder order) const {
-  return in_quotes(clearest().text) + " is " + reading_in(clearest().readings, order).text();
+  return formatted("{} is {}", in_quotes(clearest().text),
+                   reading_in(clearest().readings, order).text());
 }
 
 const DateColumn::Sample& DateColumn::clearest() const {

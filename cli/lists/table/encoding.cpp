@@ -4,6 +4,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "cli/options/values.h"
 
 namespace ticketd::cli {
@@ -81,14 +82,14 @@ void ListDecoder::check_option(std::string_view saved, const std::string& text, 
   differs_from_utf8_ |= *other != text && !is_ascii(*other);
   if (!is_last || !differs_from_utf8_) return;
   doubt_ = {"the file is valid UTF-8, and --encoding would change its letters",
-            "omit --encoding. If the file really is in that encoding, first convert it with "
-            "`iconv -f " +
-                shell_quoted(option_) + " -t UTF-8`"};
+            formatted("omit --encoding. If the file really is in that encoding, first convert it "
+                      "with `iconv -f {} -t UTF-8`",
+                      shell_quoted(option_))};
 }
 
 void ListDecoder::use(std::string_view cell, std::size_t line) {
   if (!used_.empty() || is_ascii(cell)) return;
-  used_ = in_quotes(cell) + (line == 0 ? "" : " on line " + std::to_string(line));
+  used_ = in_quotes(cell) + (line == 0 ? "" : formatted(" on line {}", line));
 }
 
 void ListDecoder::use_titles(const std::vector<std::string>& titles, const ListOptions& options,
@@ -103,12 +104,12 @@ void ListDecoder::use_titles(const std::vector<std::string>& titles, const ListO
 
 Status ListDecoder::check_used() const {
   if (!doubt_ || used_.empty()) return {};
-  return Error{doubt_->cause + ". The command needs the exact letters of " + used_ + ": " +
-               doubt_->advice};
+  return Error{formatted("{}. The command needs the exact letters of {}: {}", doubt_->cause, used_,
+                         doubt_->advice)};
 }
 
 std::string ListDecoder::hint() const {
-  return doubt_ ? "\nAlso, " + doubt_->cause + ". If that matters here, " + doubt_->advice + "."
+  return doubt_ ? formatted("\nAlso, {}. If that matters here, {}.", doubt_->cause, doubt_->advice)
                 : "";
 }
 

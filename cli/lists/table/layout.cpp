@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/text/format.h"
 #include "cli/lists/table/cells.h"
 #include "cli/lists/table/dates.h"
 #include "cli/options/values.h"
@@ -139,8 +140,10 @@ Result<ListLayout> find_layout(std::string_view text, const ListOptions& options
     return header;
   if (has_options) return Error{"no line has the titles that --column names: add a header"};
   if (!pairs.is_tie) return ListLayout{kPairs, ListColumns(pairs.separator)};
-  return Error{"the lines can be split at " + in_quotes(pairs.separator) +
-               " or at another separator: add a header with the names reference and number"};
+  return Error{
+      formatted("the lines can be split at {} or at another separator: add a header with the names "
+                "reference and number",
+                in_quotes(pairs.separator))};
 }
 
 bool has_default_titles(std::string_view text, const ListOptions& options,

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "services/series/changes/edits.h"
 #include "services/series/changes/insertion.h"
 #include "services/series/changes/migration.h"
@@ -281,9 +282,8 @@ class Execution {
     if (!close.may_wait && stored.is_paused(totals_)) return paused(series);
     if (close.date > Date::at(entry_.wall_clock_s + kZoneAheadMaxS)) {
       return {Verdict::kDateInFuture,
-              "the day " + close.date.text() +
-                  " has not begun, so it cannot be closed: the leader's date is " +
-                  Date::at(entry_.wall_clock_s).text()};
+              formatted("the day {} has not begun, so it cannot be closed: the leader's date is {}",
+                        close.date.text(), Date::at(entry_.wall_clock_s).text())};
     }
     stored.has_closed = true;
     const Closing closing{close.date, edits_.stamp(close.user)};

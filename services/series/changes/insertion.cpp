@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/changes/shut_periods.h"
@@ -63,7 +64,8 @@ class Insertion {
   Outcome restore_before(const NewLine& before) {
     if (edits_.is_closed(series_, label_)) return closed(series_, label_);
     if (!period_ || period_->before != before.number) {
-      return conflict(name_of(series_, label_) + " does not continue after " + text_of(before));
+      return conflict(
+          formatted("{} does not continue after {}", name_of(series_, label_), text_of(before)));
     }
     // An incomplete Past depends on the time of the continuation.
     edits_.completed_past(series_).reset();
@@ -122,14 +124,16 @@ class Insertion {
           return refusal;
       }
       if (!known && (added.number != next++ || added.number > definition.max)) {
-        return conflict(text_of(added) + " is not the next number of " + name_of(series_, label_));
+        return conflict(
+            formatted("{} is not the next number of {}", text_of(added), name_of(series_, label_)));
       }
       if (goes_down && added.number + 1 == first_line()) next = after_last;
       if (const Status fits = check_place(added, known); !fits)
         return conflict(fits.error().message);
     }
     if (next >= after_last) return std::nullopt;
-    return conflict(text_of(lines.back()) + " would leave a hole in " + name_of(series_, label_));
+    return conflict(
+        formatted("{} would leave a hole in {}", text_of(lines.back()), name_of(series_, label_)));
   }
 
   /// Fails if the line contradicts the register.
@@ -139,9 +143,9 @@ class Insertion {
     if (reference.empty() && !replaces) return {};
     if (known && !known->packed_reference.empty()) {
       if (known->packed_reference != added.line.packed_reference) {
-        return Error{text_of(added) + " belongs to " +
-                     in_single_quotes(unpacked(known->packed_reference)) + ", not to " +
-                     in_single_quotes(reference)};
+        return Error{formatted("{} belongs to {}, not to {}", text_of(added),
+                               in_single_quotes(unpacked(known->packed_reference)),
+                               in_single_quotes(reference))};
       }
       if (!replaces) return {};
       if (known->state > added.line.state) return Error{text_of(added) + " is void"};
@@ -155,8 +159,8 @@ class Insertion {
     }
     const auto other = reference.empty() ? std::nullopt : series_.find(edits_.state(), reference);
     if (!other) return {};
-    return Error{in_single_quotes(reference) + " cannot have " + text_of(added) + ", because it " +
-                 (other->number ? "has " + other->text : "is void")};
+    return Error{formatted("{} cannot have {}, because it {}", in_single_quotes(reference),
+                           text_of(added), other->number ? "has " + other->text : "is void")};
   }
 
   Edits& edits_;
@@ -194,8 +198,8 @@ Outcome apply_insertion(Edits& edits, OpenSeries& series, const Insert& insert) 
     const std::optional<PrintedNumber> printed = series.numbering.read(document.text);
     if (!printed || printed->place != Place{insert.period, *document.number} ||
         !printed->imprint.date.agrees_with(document.date)) {
-      return conflict(in_single_quotes(document.text) + " does not fit its number or its date in " +
-                      name_of(series, insert.period));
+      return conflict(formatted("{} does not fit its number or its date in {}",
+                                in_single_quotes(document.text), name_of(series, insert.period)));
     }
     const Status is_due = check_not_future(series.stored.definition, document.date, now.time_s);
     if (!is_due) return {Verdict::kDateInFuture, is_due.error().message};

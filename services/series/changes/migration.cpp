@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/changes/shut_periods.h"
 #include "services/series/text/words.h"
@@ -65,11 +66,14 @@ class Continuation {
     if (edits_.is_closed(series_, label_)) return closed(series_, label_);
     if (has_lines() && !follows_import()) {
       const bool is_import = has_third_version_ && !period_->has_own_numbers();
-      return refusal(Verdict::kPeriodInUse,
-                     is_import ? " has imported documents, so its last number cannot be replaced. "
-                                 "To raise it, leave out the wrong one"
-                               : " has issued numbers, up to " + std::to_string(period_->last) +
-                                     ", so it cannot continue another system's numbers");
+      return refusal(
+          Verdict::kPeriodInUse,
+          is_import
+              ? " has imported documents, so its last number cannot be replaced. "
+                "To raise it, leave out the wrong one"
+              : formatted(
+                    " has issued numbers, up to {}, so it cannot continue another system's numbers",
+                    period_->last));
     }
     const Numbering& numbering = series_.numbering;
     if (numbering.restarts() && numbering.format().has(Format::Part::kShortYear) &&
@@ -88,16 +92,18 @@ class Continuation {
   Status check_last() const {
     const std::string last = std::to_string(request_.last);
     if (const auto counter = counter_if_printed(last)) {
-      return Error{" prints its number " + *counter + " as " + last + ": give only the counter, " +
-                   *counter};
+      return Error{formatted(" prints its number {} as {}: give only the counter, {}", *counter,
+                             last, *counter)};
     }
     if (request_.last > definition().max)
-      return Error{" ends at its max of " + std::to_string(definition().max)};
+      return Error{formatted(" ends at its max of {}", definition().max)};
     const std::uint64_t next = edits_.next_number(series_, label_);
-    const std::string continues = " continues at " + std::to_string(next);
+    const std::string continues = formatted(" continues at {}", next);
     if (has_lines() && request_.last - period_->last > kPageMax) {
-      return Error{continues + " after its import, and one request adds at most " +
-                   grouped(kPageMax) + " gaps. If " + last + " is right, continue in steps"};
+      return Error{
+          formatted("{} after its import, and one request adds at most {} gaps. If {} is right, "
+                    "continue in steps",
+                    continues, grouped(kPageMax), last)};
     }
     if (request_.last < definition().start && !names_no_number())
       return Error{continues + ", and never goes back before its start"};
@@ -105,13 +111,14 @@ class Continuation {
       if (period_ ? period_->last == instead_of_
                   : series_.stored.past.is_continued_empty(label_) && instead_of_ == 0U)
         return {};
-      return Error{continues + ", not after " + std::to_string(*instead_of_)};
+      return Error{formatted("{}, not after {}", continues, *instead_of_)};
     }
     if (!period_ || request_.last >= next) return {};
     const std::string wrong = std::to_string(period_->last);
-    return Error{continues + ", and never goes back unless " + wrong + " was a mistake: then run " +
-                 command_for("continue", series_.name, " " + last,
-                             period_option(label_) + " --instead-of " + wrong)};
+    return Error{
+        formatted("{}, and never goes back unless {} was a mistake: then run {}", continues, wrong,
+                  command_for("continue", series_.name, " " + last,
+                              formatted("{} --instead-of {}", period_option(label_), wrong)))};
   }
 
   /// With {yy}{number:4}, 260812 is far more likely a whole number of 2026 than its counter.
@@ -197,11 +204,12 @@ std::optional<Outcome> refuse_if_behind(Edits& edits, const OpenSeries& series,
   if (place != nullptr && place->number < edits.next_number(series, place->period))
     return std::nullopt;
   Outcome refusal{Verdict::kRegisterBehind,
-                  "the register of " + name_of(series) + " is behind the application, which has " +
-                      in_single_quotes(highest) + ": ",
+                  formatted("the register of {} is behind the application, which has {}: ",
+                            name_of(series), in_single_quotes(highest)),
                   {{"highest", highest}}};
   if (place == nullptr) {
-    refusal.message += "the format " + series.stored.definition.format + " does not print that";
+    refusal.message +=
+        formatted("the format {} does not print that", series.stored.definition.format);
   } else if (const auto& period = edits.period_of(series, place->period)) {
     refusal.details.push_back({"last_text", series.period(place->period, *period).last_text});
     refusal.message += "the register ends at " + refusal.details.back().value;
@@ -222,9 +230,10 @@ std::optional<Outcome> refuse_new_label(Edits& edits, const OpenSeries& series,
       series.stored.is_paused(edits.totals()))
     return std::nullopt;
   if (std::ranges::binary_search(entry.uncomposed_periods, label)) {
-    return Outcome{Verdict::kInvalidPeriod, "the period " + in_single_quotes(label) +
-                                                " could print like another one, because it is not "
-                                                "in Unicode's composed form: normalize it to NFC"};
+    return Outcome{Verdict::kInvalidPeriod,
+                   formatted("the period {} could print like another one, because it is not in "
+                             "Unicode's composed form: normalize it to NFC",
+                             in_single_quotes(label))};
   }
   const Status is_due = check_not_future(series.stored.definition, label, entry.wall_clock_s);
   if (is_due) return std::nullopt;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "services/series/numbering/collisions.h"
 #include "services/series/text/words.h"
 
@@ -30,14 +31,14 @@ Status check_same_periods(const Numbering& numbering, const Format& format,
 
 Outcome unfit_format(const OpenSeries& series, const Definition& wanted, const std::string& why) {
   return {Verdict::kUnfitFormat,
-          name_of(series) + " cannot get the format " + wanted.format + ": " + why};
+          formatted("{} cannot get the format {}: {}", name_of(series), wanted.format, why)};
 }
 
 }  // namespace
 
 std::string name_of(const OpenSeries& series, std::string_view period) {
-  return (period.empty() ? "" : "period " + std::string(period) + " of ") + "series " +
-         in_single_quotes(series.name);
+  return formatted("{}series {}", period.empty() ? "" : formatted("period {} of ", period),
+                   in_single_quotes(series.name));
 }
 
 std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& series,
@@ -45,8 +46,8 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
   const auto needs = [&declare](bool has, const std::string& permission) {
     return has ? std::nullopt
                : std::optional(Outcome{Verdict::kForbidden,
-                                       "this change of series " + in_single_quotes(declare.series) +
-                                           " needs the permission " + permission});
+                                       formatted("this change of series {} needs the permission {}",
+                                                 in_single_quotes(declare.series), permission)});
   };
   const Definition has = series ? series->stored.definition : Definition{};
   const Definition wanted = applied_to(has, declare);
@@ -57,9 +58,9 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
   if (!series) return needs(declare.may_take, "take");
   const StoredSeries& stored = series->stored;
   const auto differs = [&](const std::string& why) {
-    return Outcome{Verdict::kOtherDefinition, name_of(*series) + " has " + text_of(has) +
-                                                  ", but the request has " + text_of(wanted) +
-                                                  ". " + why};
+    return Outcome{Verdict::kOtherDefinition,
+                   formatted("{} has {}, but the request has {}. {}", name_of(*series),
+                             text_of(has), text_of(wanted), why)};
   };
   // The parts of the request are valid, but may not fit the parts that the series keeps.
   if (declare.omitted != Omitted{}) {
@@ -80,8 +81,9 @@ std::optional<Outcome> refuse_declaration(const std::optional<OpenSeries>& serie
         ". For a new format, run " +
         command_for("reformat", series->name, "", " --format=" + shell_quoted(wanted.format));
     return differs(
-        std::string(has_issued ? "It has issued numbers, so" : "After a new format or a closing,") +
-        " only its max can be raised" + (wanted.format == has.format ? "" : reformat));
+        formatted("{} only its max can be raised{}",
+                  has_issued ? "It has issued numbers, so" : "After a new format or a closing,",
+                  wanted.format == has.format ? "" : reformat));
   }
   if (!declare.is_explicit) return differs("To change it, name the new format, start or max");
   if (stored.highest &&
@@ -106,11 +108,11 @@ std::optional<Outcome> refuse_reformat(const OpenSeries& series, const Definitio
   if (wanted.max > format.highest_max()) return refusal(std::string(kNumberRunsIntoPeriod));
   if (const std::uint64_t least = std::max(stored.highest.value_or(0), wanted.start);
       wanted.max < least) {
-    return refusal("the max must be at least " + std::to_string(least));
+    return refusal(formatted("the max must be at least {}", least));
   }
   if (stored.earlier.size() == kReformatsMax) {
-    return refusal("it has had " + std::to_string(kReformatsMax) +
-                   " new formats, which is the limit. Use a new series");
+    return refusal(formatted("it has had {} new formats, which is the limit. Use a new series",
+                             kReformatsMax));
   }
   return std::nullopt;
 }
@@ -129,10 +131,10 @@ std::optional<Outcome> refuse_collision(Edits& edits, const OpenSeries& series,
       lasts.push_back({label, period.last});
     const std::size_t limit = edits.entry().version > 2 ? kPeriodsReadMax : kPageMax;
     if (lasts.size() > limit) {
-      return unfit_format(
-          series, wanted,
-          "with more than " + grouped(limit) +
-              " periods, ticketd cannot rule out that it prints a number again. Use a new series");
+      return unfit_format(series, wanted,
+                          formatted("with more than {} periods, ticketd cannot rule out that it "
+                                    "prints a number again. Use a new series",
+                                    grouped(limit)));
     }
     found = find_collision(issued, lasts, format);
   }
@@ -143,15 +145,16 @@ std::optional<Outcome> refuse_collision(Edits& edits, const OpenSeries& series,
                   std::max(found->place.number, stored.definition.start), found->imprint);
   return unfit_format(
       series, wanted,
-      "it could print numbers such as " + text + " again. Begin it with other letters");
+      formatted("it could print numbers such as {} again. Begin it with other letters", text));
 }
 
 std::optional<Outcome> refuse_date(const OpenSeries& series, Date date, std::uint64_t now_s) {
   if (!date.is_set()) {
     if (!series.numbering.needs_date()) return std::nullopt;
-    return Outcome{Verdict::kDateMissing,
-                   name_of(series) + " has " + text_of(series.stored.definition) +
-                       ", so the request needs the date of the document, as YYYY-MM-DD"};
+    return Outcome{
+        Verdict::kDateMissing,
+        formatted("{} has {}, so the request needs the date of the document, as YYYY-MM-DD",
+                  name_of(series), text_of(series.stored.definition))};
   }
   if (series.numbering.format().has(Format::Part::kShortYear) &&
       date.year() / 100 != Format::kCentury / 100) {
@@ -183,8 +186,7 @@ std::optional<Outcome> refuse_closing(const OpenSeries& series,
     return Outcome{Verdict::kWrongLastNumber, name + " has no number, so it cannot be closed"};
   if (period->last == close.last) return std::nullopt;
   return Outcome{Verdict::kWrongLastNumber,
-                 "the last number of " + name + " is " + std::to_string(period->last) + ", not " +
-                     std::to_string(*close.last),
+                 formatted("the last number of {} is {}, not {}", name, period->last, *close.last),
                  last_of(period)};
 }
 
@@ -193,9 +195,9 @@ std::optional<Outcome> refuse_closed_date(const OpenSeries& series, Date date) {
   if (!date.is_up_to(until) || series.stored.closed) return std::nullopt;
   const std::string earliest = until.next_day().text();
   return Outcome{Verdict::kDateClosed,
-                 name_of(series) + " is closed until " + until.text() +
-                     ", so no document with the date " + date.text() +
-                     " can be added or voided. The earliest open date is " + earliest,
+                 formatted("{} is closed until {}, so no document with the date {} can be added or "
+                           "voided. The earliest open date is {}",
+                           name_of(series), until.text(), date.text(), earliest),
                  {{"earliest_date", earliest}}};
 }
 
@@ -207,13 +209,14 @@ std::vector<Detail> last_of(const std::optional<StoredPeriod>& period) {
 Outcome reached_max(const OpenSeries& series, std::string_view period) {
   const Definition& definition = series.stored.definition;
   const Detail max{"max", std::to_string(definition.max)};
-  const std::string reached = name_of(series, period) + " has reached its max of " + max.value;
+  const std::string reached =
+      formatted("{} has reached its max of {}", name_of(series, period), max.value);
   const std::uint64_t highest = series.numbering.format().highest_max();
   if (definition.max >= std::min(highest, kNumberMax - 1)) {
     return Outcome{Verdict::kMaxReached,
-                   reached + ", and its format has no room for more digits: use " +
-                       (period.empty() ? "" : "another period, or ") +
-                       "a new series with another format",
+                   formatted("{}, and its format has no room for more digits: use {}a new series "
+                             "with another format",
+                             reached, period.empty() ? "" : "another period, or "),
                    {max}};
   }
   // After a new format, the whole definition could match an earlier one.
@@ -221,12 +224,12 @@ Outcome reached_max(const OpenSeries& series, std::string_view period) {
       series.numbering.format().has_date() || !series.stored.earlier.empty();
   const std::string options = has_newer_format
                                   ? " --max N"
-                                  : " --format=" + shell_quoted(definition.format) + " --start " +
-                                        std::to_string(definition.start) + " --max N";
+                                  : formatted(" --format={} --start {} --max N",
+                                              shell_quoted(definition.format), definition.start);
   return Outcome{Verdict::kMaxReached,
-                 reached + ": declare the series again with a higher max" +
-                     (highest == kNumberMax ? "" : " of up to " + std::to_string(highest)) +
-                     ", as in " + command_for("create", series.name, "", options),
+                 formatted("{}: declare the series again with a higher max{}, as in {}", reached,
+                           highest == kNumberMax ? "" : formatted(" of up to {}", highest),
+                           command_for("create", series.name, "", options)),
                  {max}};
 }
 
@@ -239,10 +242,9 @@ Outcome paused(const Summary& series) {
 /// The message ends with its only date, so that a program can find it.
 Outcome date_out_of_order(const OpenSeries& series, Date latest) {
   return Outcome{Verdict::kDateOutOfOrder,
-                 name_of(series) +
-                     " has ordered dates, so the document needs a later date. The "
-                     "earliest possible one is " +
-                     latest.text(),
+                 formatted("{} has ordered dates, so the document needs a later date. The earliest "
+                           "possible one is {}",
+                           name_of(series), latest.text()),
                  {{"earliest_date", latest.text()}}};
 }
 
@@ -256,10 +258,11 @@ Outcome closed(const OpenSeries& series, std::string_view period) {
 /// The message does not name the reference, because the client may lack the permission to read it.
 Outcome number_is_no_reference(const OpenSeries& series, std::string_view text,
                                const std::string& period) {
-  return Outcome{Verdict::kNumberAsReference,
-                 std::string(text) + " is a number of " + name_of(series) +
-                     ", but a void needs the reference of the document: see " +
-                     command_for("list", series.name, "", period_option(period))};
+  return Outcome{
+      Verdict::kNumberAsReference,
+      formatted("{} is a number of {}, but a void needs the reference of the document: see {}",
+                text, name_of(series),
+                command_for("list", series.name, "", period_option(period)))};
 }
 
 }  // namespace ticketd::series

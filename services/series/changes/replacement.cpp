@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/format.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/text/words.h"
 
@@ -29,8 +30,8 @@ Status check_older_series(Edits& edits, const StoredSeries& stored) {
     return Error{older + "a recovery or a restore may have lost numbers that it has issued"};
   }
   if (stored.counts.documents() > kExaminedLinksMax) {
-    return Error{older + "ticketd cannot rule out later voids among more than " +
-                 grouped(kExaminedLinksMax) + " documents"};
+    return Error{formatted("{}ticketd cannot rule out later voids among more than {} documents",
+                           older, grouped(kExaminedLinksMax))};
   }
   if (edits.state().list(examined_links(stored.id)).size() == stored.counts.issued) return {};
   return Error{older + "its voids may have been made after the import"};
@@ -46,7 +47,7 @@ Status check_unused(Edits& edits, const OpenSeries& series) {
     return Error{"ticketd has issued numbers in it"};
   // An interrupted replacement has admitted no take, and only another one can end its pause.
   if (periods.size() > kPeriodsReadMax && !stored.is_being_replaced(edits.totals()))
-    return Error{"it has more than " + grouped(kPeriodsReadMax) + " periods"};
+    return Error{formatted("it has more than {} periods", grouped(kPeriodsReadMax))};
   if (!stored.past.move) return check_older_series(edits, stored);
   if (stored.was_recovered(edits.totals())) {
     return Error{"a recovery or a restore has paused it, and may have lost numbers that it issued"};
@@ -71,9 +72,9 @@ StoredSeries successor_of(const StoredSeries& old, const Definition& definition,
 
 Outcome begin_replacement(Edits& edits, OpenSeries& series, const BeginReplacement& request) {
   if (const Status unused = check_unused(edits, series); !unused) {
-    return {Verdict::kSeriesInUse,
-            "the import of " + name_of(series) + " cannot be replaced: " + unused.error().message +
-                ". Add what is missing with a plain import, or use a new series"};
+    return {Verdict::kSeriesInUse, formatted("the import of {} cannot be replaced: {}. Add what is "
+                                             "missing with a plain import, or use a new series",
+                                             name_of(series), unused.error().message)};
   }
   OpenSeries next(series.name, successor_of(series.stored, request.definition, edits.totals()));
   Outcome outcome{.verdict = Verdict::kRepeated, .series = {next.summary(edits.totals())}};
@@ -104,16 +105,16 @@ std::optional<Outcome> refuse_generation(const OpenSeries& series, const Totals&
   if (generation == series.stored.generation()) return std::nullopt;
   if (generation != 0) {
     return Outcome{Verdict::kConflict,
-                   "another command has replaced " + name_of(series) + " in the meantime"};
+                   formatted("another command has replaced {} in the meantime", name_of(series))};
   }
   if (!series.stored.is_being_replaced(totals) || is_one_of<BeginReplacement>(change))
     return std::nullopt;
   const auto* declare = std::get_if<Declare>(&change);
   if (declare != nullptr && series.has_had(*declare)) return std::nullopt;
   Outcome refusal = paused(series.summary(totals));
-  refusal.message = name_of(series) +
-                    " is paused while its import is replaced. If that was interrupted, repeat " +
-                    command_for("import", series.name, " FILE", " --replace");
+  refusal.message =
+      formatted("{} is paused while its import is replaced. If that was interrupted, repeat {}",
+                name_of(series), command_for("import", series.name, " FILE", " --replace"));
   return refusal;
 }
 

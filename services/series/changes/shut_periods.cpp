@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/text/words.h"
 
@@ -74,12 +75,13 @@ std::optional<Outcome> refuse_if_shut(Edits& edits, const OpenSeries& series,
   if (!shuts_periods(edits, series)) return std::nullopt;
   const Past& past = past_for_takes(edits, series);
   if (label >= past.first_open() || past.is_continued_empty(label)) return std::nullopt;
-  return Outcome{Verdict::kPeriodBeforeMigration,
-                 name_of(series, label) + " is older than period " + past.newest_continued +
-                     ", which comes from another system, so that system may have used it too. "
-                     "Continue it first, with 0 if it had no numbers: " +
-                     command_for("continue", series.name, " N", period_option(label)),
-                 {{"period", label}}};
+  return Outcome{
+      Verdict::kPeriodBeforeMigration,
+      formatted("{} is older than period {}, which comes from another system, so that system may "
+                "have used it too. Continue it first, with 0 if it had no numbers: {}",
+                name_of(series, label), past.newest_continued,
+                command_for("continue", series.name, " N", period_option(label))),
+      {{"period", label}}};
 }
 
 Past completed_past(const StoredSeries& series, LabeledPeriods& periods, std::uint8_t version,

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/hash.h"
+#include "base/text/format.h"
 #include "services/series/changes/migration.h"
 #include "services/series/changes/refusals.h"
 #include "services/series/changes/shut_periods.h"
@@ -111,9 +112,10 @@ class BatchPlan {
     const std::size_t first = first_with_reference(index);
     if (first == index) return add_new(index, runs);
     if (takes_[first] != take) {
-      return Outcome{Verdict::kInvalidRequest,
-                     "take " + std::to_string(first + 1) +
-                         " has the same reference, but another date, fingerprint or period"};
+      return Outcome{
+          Verdict::kInvalidRequest,
+          formatted("take {} has the same reference, but another date, fingerprint or period",
+                    first + 1)};
     }
     runs.push_back({series_.period_of(take), numbers_[first], 1, take.date,
                     series_.numbering.current_format()});

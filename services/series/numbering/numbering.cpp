@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "base/text/format.h"
 #include "services/series/text/words.h"
 
 namespace ticketd::series {
@@ -135,17 +136,19 @@ Status check_restart(const Format& format, Restart restart) {
                         : restart == Restart::kDaily && !format.has(Format::Part::kDay) ? "{day}"
                                                                                         : nullptr;
   if (missing == nullptr) return {};
-  return Error{"two numbers could print alike in this format: with restart " +
-               std::string(word_for(restart)) + ", it needs " + missing};
+  return Error{
+      formatted("two numbers could print alike in this format: with restart {}, it needs {}",
+                word_for(restart), missing)};
 }
 
 Status check_not_future(const Definition& definition, Date date, std::uint64_t now_s) {
   const bool is_ordered = definition.has_ordered_dates;
   if (date <= Date::at(now_s + 86'400 * (is_ordered ? kOrderedDaysAheadMax : kDaysAheadMax)))
     return {};
-  return Error{"the date " + date.text() + " is more than " + (is_ordered ? "two days" : "a year") +
-               " after the leader's date, " + Date::at(now_s).text() +
-               ": correct the date, or the leader's clock"};
+  return Error{
+      formatted("the date {} is more than {} after the leader's date, {}: correct the date, or the "
+                "leader's clock",
+                date.text(), is_ordered ? "two days" : "a year", Date::at(now_s).text())};
 }
 
 Status check_not_future(const Definition& definition, const std::string& period,
@@ -153,8 +156,10 @@ Status check_not_future(const Definition& definition, const std::string& period,
   const Restart restart = definition.restart;
   const Date latest = Date::at(now_s + 86'400 * kDaysAheadMax);
   if (restart == Restart::kNever || period <= period_of(latest, restart)) return {};
-  return Error{"the period " + period + " begins more than a year after the leader's date, " +
-               Date::at(now_s).text() + ": correct the period, or the leader's clock"};
+  return Error{
+      formatted("the period {} begins more than a year after the leader's date, {}: correct the "
+                "period, or the leader's clock",
+                period, Date::at(now_s).text())};
 }
 
 Definition applied_to(const Definition& current, const Declare& declare) {

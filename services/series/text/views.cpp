@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "base/text/times.h"
 #include "services/series/text/register_csv.h"
 #include "services/series/text/words.h"
@@ -40,8 +41,8 @@ std::string state_text(const Summary& summary) {
 
 /// Returns text such as ", 12 imported, 1 missing", or an empty string.
 std::string imports_text(const Contents& contents) {
-  return (contents.imported == 0 ? "" : ", " + std::to_string(contents.imported) + " imported") +
-         (contents.gaps == 0 ? "" : ", " + std::to_string(contents.gaps) + " missing");
+  return (contents.imported == 0 ? "" : formatted(", {} imported", contents.imported)) +
+         (contents.gaps == 0 ? "" : formatted(", {} missing", contents.gaps));
 }
 
 }  // namespace
@@ -114,7 +115,8 @@ std::string line_for(const Document& document) {
 }
 
 std::string line_for(const Summary& summary) {
-  const std::string last = summary.last_text.empty() ? "" : "last " + summary.last_text + ", ";
+  const std::string last =
+      summary.last_text.empty() ? "" : formatted("last {}, ", summary.last_text);
   return escaped(summary.name) + ": " +
          (last.empty() && summary.counts.is_empty() ? "no number yet"
                                                     : last + text_of(summary.counts)) +
@@ -128,28 +130,31 @@ std::string definition_line(const Summary& summary) {
 std::string shown_text(const Outcome& shown) {
   std::string text = definition_line(shown.series.front());
   for (const Definition& earlier : shown.series.front().earlier) {
-    text += "earlier format " + earlier.format + "\n";
+    text += formatted("earlier format {}\n", earlier.format);
   }
   for (const Period& period : shown.periods) text += line_for(period);
   return text;
 }
 
 std::string line_for(const Period& period) {
-  return (period.label.empty() ? "" : "period " + period.label + ": ") + "last " +
-         period.last_text + ", " + text_of(period.counts) + imports_text(period.contents) +
-         (period.closed ? ", closed\n" : "\n");
+  return formatted("{}last {}, {}{}{}",
+                   period.label.empty() ? "" : formatted("period {}: ", period.label),
+                   period.last_text, text_of(period.counts), imports_text(period.contents),
+                   period.closed ? ", closed\n" : "\n");
 }
 
 std::string closing_text(const Summary& summary, const Period* period) {
   const Counts& counts = period != nullptr ? period->counts : summary.counts;
   const bool has_label = period != nullptr && !period->label.empty();
-  return escaped(summary.name) + (has_label ? " " + period->label : "") +
-         " is closed: " + grouped(counts.issued) + " issued, " + grouped(counts.voids) + " void" +
-         (counts.lost == 0 ? "" : ", " + grouped(counts.lost) + " lost");
+  return formatted("{}{} is closed: {} issued, {} void{}", escaped(summary.name),
+                   has_label ? " " + period->label : "", grouped(counts.issued),
+                   grouped(counts.voids),
+                   counts.lost == 0 ? "" : formatted(", {} lost", grouped(counts.lost)));
 }
 
 std::string without_number(const std::string& reference, const Summary& summary) {
-  return in_single_quotes(reference) + " has no number in series " + in_single_quotes(summary.name);
+  return formatted("{} has no number in series {}", in_single_quotes(reference),
+                   in_single_quotes(summary.name));
 }
 
 }  // namespace ticketd::series

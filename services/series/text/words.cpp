@@ -1,6 +1,7 @@
 #include "services/series/text/words.h"
 
 #include "base/text/escaped.h"
+#include "base/text/format.h"
 #include "services/series/numbering/format.h"
 
 namespace ticketd::series {
@@ -12,7 +13,7 @@ std::string some_names(const std::set<std::string>& names) {
   std::string text;
   std::size_t count = 0;
   for (const std::string& name : names) {
-    if (count == kNamedMax) return text + " and " + std::to_string(names.size() - count) + " more";
+    if (count == kNamedMax) return formatted("{} and {} more", text, names.size() - count);
     text += (count++ == 0 ? "" : ", ") + in_single_quotes(name);
   }
   return text;
@@ -37,7 +38,7 @@ std::string command_for(std::string_view action, std::string_view series,
   const bool has_dash = series.starts_with('-') || arguments.starts_with(" '-") ||
                         (arguments.starts_with(" -") && arguments != " -");
   words = has_dash ? std::string(options) + " --" + words : words + std::string(options);
-  return "`ticketd series " + std::string(action) + words + "`";
+  return formatted("`ticketd series {}{}`", action, words);
 }
 
 bool shows_restart(const Definition& definition) {
@@ -47,8 +48,8 @@ bool shows_restart(const Definition& definition) {
 
 std::string text_of(const Definition& definition) {
   std::string text =
-      "format " + definition.format + ", start " + std::to_string(definition.start) +
-      (definition.max == kNumberMax ? ", no max" : ", max " + std::to_string(definition.max));
+      formatted("format {}, start {}{}", definition.format, definition.start,
+                definition.max == kNumberMax ? ", no max" : formatted(", max {}", definition.max));
   if (shows_restart(definition)) text.append(", restart ").append(word_for(definition.restart));
   return text + (definition.has_ordered_dates ? ", dates ordered" : "");
 }
@@ -60,36 +61,38 @@ std::string grouped(std::uint64_t count) {
 }
 
 std::string text_of(const Counts& counts) {
-  return std::to_string(counts.issued) + " issued, " + std::to_string(counts.voids) + " void" +
-         (counts.lost == 0 ? "" : ", " + std::to_string(counts.lost) + " lost");
+  return formatted("{} issued, {} void{}", counts.issued, counts.voids,
+                   counts.lost == 0 ? "" : formatted(", {} lost", counts.lost));
 }
 
 std::string pause_text(const Summary& series) {
   if (!series.is_paused) {
-    return "series " + in_single_quotes(series.name) + " is paused by an operator, until " +
-           command_for("resume", series.name, "");
+    return formatted("series {} is paused by an operator, until {}", in_single_quotes(series.name),
+                     command_for("resume", series.name, ""));
   }
   if (!series.awaited.empty()) {
-    return "series " + in_single_quotes(series.name) +
-           " is paused, because another cluster has issued its numbers up to " +
-           escaped(series.awaited.back().text) + ": an administrator must run " +
-           command_for("resume", series.name, " FILE");
+    return formatted(
+        "series {} is paused, because another cluster has issued its numbers up to {}: an "
+        "administrator must run {}",
+        in_single_quotes(series.name), escaped(series.awaited.back().text),
+        command_for("resume", series.name, " FILE"));
   }
-  return "series " + in_single_quotes(series.name) +
-         " is paused, because a recovery or a restore may have lost its last numbers: an "
-         "administrator must run " +
-         command_for("resume", series.name, " FILE") +
-         (series.counts.is_empty() ? ", or `ticketd series resume --all` if it is new" : "");
+  return formatted(
+      "series {} is paused, because a recovery or a restore may have lost its last numbers: an "
+      "administrator must run {}{}",
+      in_single_quotes(series.name), command_for("resume", series.name, " FILE"),
+      series.counts.is_empty() ? ", or `ticketd series resume --all` if it is new" : "");
 }
 
 std::string no_number_text(std::string_view text, const Summary& series) {
-  return "series " + in_single_quotes(series.name) + " has no number " + in_single_quotes(text) +
-         (series.last_text.empty() ? "" : ": give the whole text, as in " + series.last_text);
+  return formatted(
+      "series {} has no number {}{}", in_single_quotes(series.name), in_single_quotes(text),
+      series.last_text.empty() ? "" : ": give the whole text, as in " + series.last_text);
 }
 
 std::string void_text(const Document& document) {
   const std::string reference = in_single_quotes(document.reference);
-  return (document.number ? document.text + " of " + reference + " is void: "
+  return (document.number ? formatted("{} of {} is void: ", document.text, reference)
                           : reference + " is void, and has no number: ") +
          escaped(document.reason);
 }

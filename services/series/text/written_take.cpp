@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/text/format.h"
 #include "services/series/checks.h"
 #include "services/series/open_series.h"
 
@@ -22,8 +23,7 @@ Outcome refuse_written(const WrittenTake& take, std::size_t index, const Error& 
   if (take.reference && check_reference(*take.reference)) {
     return refuse_batch(refusal, index, *take.reference);
   }
-  refusal.message =
-      "nothing was taken, because of take " + std::to_string(index + 1) + ": " + why.message;
+  refusal.message = formatted("nothing was taken, because of take {}: {}", index + 1, why.message);
   refusal.details.push_back({"index", std::to_string(index)});
   return refusal;
 }

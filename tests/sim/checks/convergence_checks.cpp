@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "tests/sim/checks/probes.h"
 #include "tests/sim/faults/drills.h"
@@ -165,7 +166,7 @@ void ConvergenceChecks::await_stable_leader() {
   require(later == leader && leader->replica().node().current_term() == term, "process ",
           leader->index(), " was the healthy leader of term ", term, ", but now ",
           later == nullptr ? std::string("there is no leader")
-                           : "process " + std::to_string(later->index()) + " leads");
+                           : formatted("process {} leads", later->index()));
 }
 
 /// Transfers leadership to a node whose outgoing messages are dropped. The node raises its term but
@@ -212,14 +213,14 @@ std::string ConvergenceChecks::describe_problems() const {
   for (const auto& process : simulation_.processes()) {
     if (simulation_.minority.includes(*process)) continue;
     if (const std::string what = describe_problems(*process); !what.empty()) {
-      text += " process " + std::to_string(process->index()) + " " + what + ";";
+      text += formatted(" process {} {};", process->index(), what);
     }
   }
   const ReferenceLog& reference = simulation_.oracle.reference;
   for (const raft::Member& member :
        reference.configuration(reference.last()).configuration.members()) {
     if (has_process(member.id)) continue;
-    text += " node " + std::to_string(member.id.node.value) + " is a member but has no process;";
+    text += formatted(" node {} is a member but has no process;", member.id.node.value);
   }
   return text;
 }
@@ -254,9 +255,8 @@ std::string ConvergenceChecks::describe_member_problem(const Process& process) c
   if (applied != last) {
     const raft::Node& node = process.replica().node();
     if (!simulation_.is_reachable(process)) return {};
-    return "(" + std::string(to_string(node.role())) + " in term " +
-           std::to_string(node.current_term().value) + ") has applied " +
-           std::to_string(applied.value) + " of " + std::to_string(last.value);
+    return formatted("({} in term {}) has applied {} of {}", to_string(node.role()),
+                     node.current_term().value, applied.value, last.value);
   }
   const raft::Configuration& now = reference.configuration(last).configuration;
   const raft::Member& self = *now.find(process.durable().member());

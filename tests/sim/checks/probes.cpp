@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "services/ticket/api.h"
 #include "tests/sim/simulation.h"
@@ -39,7 +40,7 @@ Probes::Probes(Simulation& simulation, Process& process, std::size_t large_bytes
   add(process, "ticket", ticket::Request{});
   add(process, "read", ticket::Lookup{{"probe"}}, false);
   for (std::size_t i = 0; i < large_bytes / ticket::kMaxNameBytes; ++i) {
-    std::string name = "probe-" + std::to_string(i);
+    std::string name = formatted("probe-{}", i);
     name.resize(ticket::kMaxNameBytes, 'x');
     add(process, "part of a large request", {ticket::Kind::kTake, name, 1, ""});
   }
@@ -47,7 +48,7 @@ Probes::Probes(Simulation& simulation, Process& process, std::size_t large_bytes
 
 void Probes::add(Process& process, Kinds kinds) {
   if (kinds == Kinds::kAll) {
-    const std::string key = "probe-" + std::to_string(process.index());
+    const std::string key = formatted("probe-{}", process.index());
     add(process, "ticket", ticket::Request{});
     add(process, "keyed", {ticket::Kind::kTake, "probe", 2, key});
   }
@@ -85,8 +86,7 @@ std::string Probes::refusals() const {
   std::string text;
   for (const Probe& probe : probes_) {
     if (probe.done) continue;
-    text += " " + probe.what + " at process " + std::to_string(probe.process->index()) + ": " +
-            probe.refusal + ";";
+    text += formatted(" {} at process {}: {};", probe.what, probe.process->index(), probe.refusal);
   }
   return text;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/metrics/page.h"
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "services/ticket/issuer.h"
 #include "tests/sim/simulation.h"
@@ -117,13 +118,13 @@ void TotalsChecks::compare(const Process& process, const Sample& before, const S
 std::string TotalsChecks::wrong_gauge() const {
   for (const auto& process : simulation_.processes()) {
     if (!process->up()) continue;
-    const std::string who = "process " + std::to_string(process->index());
+    const std::string who = formatted("process {}", process->index());
     Totals totals;
     if (!read_if_current(*process, totals)) return who + " lags";
     for (const Total& total : totals) {
       if (total.kind != Total::Kind::kGauge || total.shown == total.expected) continue;
-      return who + " shows " + std::to_string(total.shown) + " for " + std::string(total.name) +
-             ", expected " + std::to_string(total.expected);
+      return formatted("{} shows {} for {}, expected {}", who, total.shown, total.name,
+                       total.expected);
     }
   }
   return {};

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "tests/sim/checks/availability_checks.h"
 #include "tests/sim/checks/convergence_checks.h"
@@ -86,7 +87,7 @@ Condition Drills::space_is_low() {
       if (is_served(response)) *has_written = true;
     });
   };
-  return {.name = std::to_string(members.size()) + " members are low on space",
+  return {.name = formatted("{} members are low on space", members.size()),
           .expected =
               [stops](const Process&, Need need) {
                 return stops && need == Need::kSpace ? Expected::kNoSpace : Expected::kServed;
@@ -110,7 +111,7 @@ Condition Drills::member_is_cut_off() {
   Process& member = random_.chance(1, 2) ? *simulation_.leader() : random_process();
   const bool leads = &member == simulation_.leader();
   const Micros settled = election_time_limit() + kTreeContact;
-  return {.name = "process " + std::to_string(member.index()) + " is cut off",
+  return {.name = formatted("process {} is cut off", member.index()),
           .expected =
               [&member](const Process& asked, Need need) {
                 return &asked == &member && need != Need::kMember ? Expected::kNoLeader
@@ -146,7 +147,7 @@ Condition Drills::member_is_stalled() {
               "drill: the leader counts on member ", view.member.id, ", whose disk hangs");
     }
   };
-  return {.name = "the disk of process " + std::to_string(member.index()) + " hangs",
+  return {.name = formatted("the disk of process {} hangs", member.index()),
           .expected =
               [&member](const Process& asked, Need) {
                 return &asked == &member ? Expected::kAnything : Expected::kServed;

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "tests/sim/simulation.h"
 
 namespace ticketd::sim {
@@ -77,7 +78,7 @@ void Minority::apply_trouble(Process& process, Trouble trouble) {
   troubled_ |= bit(process);
   ++simulation_.statistics.troubled;
   simulation_.log(process, "stays ", to_string(trouble));
-  text_ += " process " + std::to_string(process.index()) + " stays " + to_string(trouble) + ";";
+  text_ += formatted(" process {} stays {};", process.index(), to_string(trouble));
   switch (trouble) {
     case Trouble::kDown:
       down_ |= bit(process);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "replica/members/joining.h"
 #include "replica/members/standing.h"
 #include "replica/replica.h"
@@ -296,8 +297,7 @@ void Operators::move_node() {
   ++simulation_.statistics.moves;
   simulation_.record_fault(Fault::kMembership, process);
   process.crash();
-  process.move_to("10.0.1." + std::to_string(process.index()) + ":" +
-                  std::to_string(1'000 + random_.below(60'000)));
+  process.move_to(formatted("10.0.1.{}:{}", process.index(), 1'000 + random_.below(60'000)));
   simulation_.events.after(random_.between(1'000, 1'000'000),
                            [this, &process] { restart(process); });
 }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/format.h"
 #include "services/lock/locks.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
@@ -44,7 +45,7 @@ void LockCalls::send(Process& process, const std::shared_ptr<LockCall>& call) {
   call->process = &process;
   if (call->attempt) call->request = lock::Commit{};
   simulation_.calls.send<lock::Outcome>(
-      process, "a lock request of kind " + std::to_string(call->request.index()), traits_of(*call),
+      process, formatted("a lock request of kind {}", call->request.index()), traits_of(*call),
       timeout(simulation_.knobs, wait_of(*call)),
       [this, call](const lock::Done& reply) { receive(call, reply); },
       [this, call](lock::Answer answer) {

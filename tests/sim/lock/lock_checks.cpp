@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "services/lock/locks.h"
 #include "tests/sim/difference.h"
@@ -52,7 +53,7 @@ struct Probe : std::enable_shared_from_this<Probe> {
 
   void ask() {
     if (!process.up()) return ask_after(kRetryDelay);
-    const std::string owner = "probe-" + std::to_string(process.index());
+    const std::string owner = formatted("probe-{}", process.index());
     const auto call = std::make_shared<LockCall>();
     call->request = lock::Take{"job-0", owner, kProbeTtlMs, lock::kWaitMsMax};
     if (number != 0) call->request = lock::Release{"job-0", owner, number};

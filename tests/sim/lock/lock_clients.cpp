@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/format.h"
 #include "services/lock/state_machine.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
@@ -121,15 +122,15 @@ void LockClients::send(Client& client, LockCall call, Answered answered) {
 // --- Holding a lock ------------------------------------------------------------------------------
 
 std::string LockClients::draw_name() {
-  if (random_.chance(1, 8)) return "rare-" + std::to_string(random_.below(kRareLocks));
-  return "job-" + std::to_string(random_.below(contended_locks_));
+  if (random_.chance(1, 8)) return formatted("rare-{}", random_.below(kRareLocks));
+  return formatted("job-{}", random_.below(contended_locks_));
 }
 
 void LockClients::choose_lock(Client& client) {
   client.state = Client::State::kTaking;
   client.name = draw_name();
   if (!client.owner.empty() && random_.chance(3, 4)) return;
-  client.owner = "owner-" + std::to_string(++last_id_);
+  client.owner = formatted("owner-{}", ++last_id_);
   client.ttl_ms = log_uniform(random_, kTtlMsMin, kTtlMsMax);
 }
 
@@ -274,10 +275,10 @@ void LockClients::read(Client& client) {
 /// Uses locks that never expire as a key-value store, with the owner as the value. Moves a value
 /// from one random key to another. If the source key is empty, stores a new value.
 void LockClients::move_value(Client& client) {
-  const std::string from = "key-" + std::to_string(random_.below(kKeys));
-  const std::string to = "key-" + std::to_string(random_.below(kKeys));
+  const std::string from = formatted("key-{}", random_.below(kKeys));
+  const std::string to = formatted("key-{}", random_.below(kKeys));
   LockCall call;
-  call.attempt = [from, to, fresh = "value-" + std::to_string(++last_id_)](lock::Draft& draft) {
+  call.attempt = [from, to, fresh = formatted("value-{}", ++last_id_)](lock::Draft& draft) {
     const std::string* owner = draft.owner(from);
     const std::string moved = owner != nullptr ? *owner : fresh;
     draft.remove(from);

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "services/lock/locks.h"
 #include "tests/sim/faults/drills.h"
@@ -201,7 +202,7 @@ void check_lock_timing(Simulation& simulation, Drills& drills, LockCalls& calls)
     if (wait > 0 && call->answer && std::holds_alternative<services::Refusal>(*call->answer)) {
       return;
     }
-    drills.await(std::string("lock client \"") + owner + "\" is answered", window,
+    drills.await(formatted("lock client \"{}\" is answered", owner), window,
                  [&call] { return call->answer.has_value(); });
     const auto* outcome = std::get_if<lock::Outcome>(&*call->answer);
     require(outcome != nullptr && outcome->verdict == expected, "drill: lock client \"", owner,

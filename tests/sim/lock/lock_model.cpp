@@ -5,6 +5,7 @@
 #include <limits>
 #include <variant>
 
+#include "base/text/format.h"
 #include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
@@ -28,9 +29,9 @@ auto first_after(const auto& history, std::uint64_t index) {
 
 std::string text_of(const lock::View& view) {
   if (!view.is_held()) return view.name + " (free)";
-  return view.name + " (held by " + view.owner + " \"" + view.text + "\" with number " +
-         std::to_string(view.number) + " since " + std::to_string(view.since_ms) + " ms until " +
-         std::to_string(view.expires_us) + " us, " + std::to_string(view.waiting) + " waiting)";
+  return formatted("{} (held by {} \"{}\" with number {} since {} ms until {} us, {} waiting)",
+                   view.name, view.owner, view.text, view.number, view.since_ms, view.expires_us,
+                   view.waiting);
 }
 
 // --- Checks --------------------------------------------------------------------------------------

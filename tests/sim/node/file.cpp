@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/text/format.h"
 
 namespace ticketd::sim {
 
@@ -30,7 +31,7 @@ std::uint64_t SimulatedFile::size() const {
 
 Status SimulatedFile::read(std::uint64_t offset, std::span<char> out) const {
   const std::uint64_t end = offset + out.size();
-  if (end > size()) return Error{name_ + " ends before byte " + std::to_string(end)};
+  if (end > size()) return Error{formatted("{} ends before byte {}", name_, end)};
   std::size_t copied = 0;
   if (offset < durable_.size()) copied = durable_.copy(out.data(), out.size(), offset);
   std::fill(out.begin() + static_cast<std::ptrdiff_t>(copied), out.end(), '\0');
@@ -46,7 +47,7 @@ Status SimulatedFile::read(std::uint64_t offset, std::span<char> out) const {
 Status SimulatedFile::write(std::uint64_t offset, std::string_view bytes) {
   if (failing_ == Failing::kWrite) {
     failing_ = Failing::kNothing;
-    return Error{"write " + name_ + ": Input/output error"};
+    return Error{formatted("write {}: Input/output error", name_)};
   }
   if (last_write_ == writes_) return {};
   if (unsynced_count_ == unsynced_.size()) unsynced_.emplace_back();
@@ -65,7 +66,7 @@ void SimulatedFile::apply(std::uint64_t offset, std::string_view bytes) {
 Status SimulatedFile::sync() {
   if (failing_ == Failing::kSync) {
     failing_ = Failing::kNothing;
-    return Error{"sync " + name_ + ": Input/output error"};
+    return Error{formatted("sync {}: Input/output error", name_)};
   }
   if (last_write_) return {};
   for (std::size_t i = 0; i < unsynced_count_; ++i) {

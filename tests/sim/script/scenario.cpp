@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "tests/sim/script/scenario_print.h"
 #include "tests/sim/script/scenario_text.h"
@@ -111,7 +112,7 @@ void Scenario::execute(std::size_t line, const std::string& text) {
     arguments.finish();
     return;
   }
-  throw ScriptError(line, "unknown command \"" + arguments.command() + "\"");
+  throw ScriptError(line, formatted("unknown command \"{}\"", arguments.command()));
 }
 
 void Scenario::finish() {

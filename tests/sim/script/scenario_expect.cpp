@@ -1,6 +1,7 @@
 // The commands that check or print the state of the cluster.
 #include <algorithm>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "tests/sim/script/scenario_print.h"
 #include "tests/sim/script/scenario_text.h"
@@ -56,7 +57,7 @@ Scenario::Condition Scenario::condition(Arguments& arguments) {
       arguments.fail("the expected answer is missing (write \"none\" for a pending request)");
     return [this, label, wanted] {
       const std::string answer = requests_.at(label).outcome.value_or("none");
-      return answer == wanted ? std::string() : label + " has the answer: " + answer;
+      return answer == wanted ? std::string() : formatted("{} has the answer: {}", label, answer);
     };
   }
   return node_condition(arguments, arguments.word("leader=, equal, answer or a node"));
@@ -76,7 +77,7 @@ Scenario::Condition Scenario::node_condition(Arguments& arguments, const std::st
       const std::string is = field(process, key);
       if (is != value) instead += (instead.empty() ? "" : " ") + key + '=' + is;
     }
-    return instead.empty() ? instead : "node " + name_of(process) + ' ' + instead;
+    return instead.empty() ? instead : formatted("node {} {}", name_of(process), instead);
   };
 }
 
@@ -115,12 +116,13 @@ std::string Scenario::describe_lag() const {
   const raft::Index last = simulation_->oracle.reference.last();
   for (const auto& process : simulation_->processes()) {
     if (!simulation_->is_member(*process)) continue;
-    if (!process->up()) return "node " + name_of(*process) + " is down";
+    if (!process->up()) return formatted("node {} is down", name_of(*process));
     const raft::Index applied = process->replica().position().index;
     const raft::Index held = process->replica().node().last_index();
     if (applied != last || held != last) {
-      return "node " + name_of(*process) + " has applied index " + text(applied) +
-             " and its log ends at " + text(held) + ", but index " + text(last) + " is committed";
+      return formatted(
+          "node {} has applied index {} and its log ends at {}, but index {} is committed",
+          name_of(*process), text(applied), text(held), text(last));
     }
   }
   return {};

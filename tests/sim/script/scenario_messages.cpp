@@ -8,6 +8,7 @@
 #include <cstring>
 #include <functional>
 
+#include "base/text/format.h"
 #include "tests/sim/node/transport.h"
 #include "tests/sim/script/scenario_print.h"
 #include "tests/sim/script/scenario_text.h"
@@ -39,7 +40,7 @@ std::vector<std::string> kinds_of(const Arguments& arguments, const std::string&
   std::vector<std::string> kinds = split(text, ',');
   for (const std::string& kind : kinds) {
     if (std::find(std::begin(kKinds), std::end(kKinds), kind) == std::end(kKinds)) {
-      arguments.fail("unknown message \"" + kind + "\"");
+      arguments.fail(formatted("unknown message \"{}\"", kind));
     }
   }
   return kinds;
@@ -123,8 +124,7 @@ bool Scenario::intercept(std::uint32_t slot, std::uint32_t from, std::uint32_t t
   const auto frame = frame_of(bytes, lane);
   require(frame.has_value(), "a frame cannot be decoded");
   const std::string kind = sim::name_of(*frame);
-  const std::string text =
-      std::to_string(from + 1) + "->" + std::to_string(to + 1) + ' ' + text_of(*frame);
+  const std::string text = formatted("{}->{} {}", from + 1, to + 1, text_of(*frame));
   for (const Route& hold : holds_) {
     if (cut || !hold.covers(from, to, kind)) continue;
     const bool repeated = std::any_of(held_.begin(), held_.end(),
@@ -235,7 +235,7 @@ void Scenario::inject(Arguments& arguments) {
   const auto sides = sides_of(arguments.word("A->B"));
   if (!sides) arguments.fail("write the sender and the receiver as A->B");
   Process& receiver = node(arguments, sides->second);
-  if (!receiver.up()) arguments.fail("node " + sides->second + " is down");
+  if (!receiver.up()) arguments.fail(formatted("node {} is down", sides->second));
   const raft::MemberId from = arguments.has("as")
                                   ? member(arguments, arguments.option("as"))
                                   : node(arguments, sides->first).durable().member();

@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "services/ticket/api.h"
 #include "services/ticket/issuer.h"
@@ -65,7 +66,7 @@ void Scenario::ask(Arguments& arguments, const std::string& kind, const std::str
     sequence = arguments.word("a sequence");
   }
   Process& process = node(arguments, arguments.option("at"));
-  if (!process.up()) arguments.fail("node " + name_of(process) + " is down");
+  if (!process.up()) arguments.fail(formatted("node {} is down", name_of(process)));
   if (kind == "read") {
     send_query(process, label, stale || arguments.takes("stale"), ticket::Lookup{{sequence}});
     return;
@@ -78,7 +79,7 @@ void Scenario::ask(Arguments& arguments, const std::string& kind, const std::str
     request.kind = ticket::Kind::kAdvance;
     request.value = arguments.as_number(arguments.option("value"));
   } else {
-    arguments.fail("\"" + kind + "\" is not take, advance or read");
+    arguments.fail(formatted("\"{}\" is not take, advance or read", kind));
   }
   request.key = arguments.option("key", "");
   send_change(process, label, arguments.takes("direct"), std::move(request));

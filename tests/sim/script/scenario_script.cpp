@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "base/text/format.h"
+
 namespace ticketd::sim {
 
 namespace {
@@ -83,7 +85,7 @@ Arguments::Arguments(std::size_t line_number, std::string_view line) : line_(lin
     if (equals == std::string::npos) {
       words_.push_back(words[i]);
     } else if (!options_.emplace(words[i].substr(0, equals), words[i].substr(equals + 1)).second) {
-      fail("\"" + words[i] + "\" is a duplicate");
+      fail(formatted("\"{}\" is a duplicate", words[i]));
     }
   }
 }
@@ -133,7 +135,7 @@ std::uint64_t Arguments::as_number(std::string_view text) const {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) {
-    fail("\"" + std::string(text) + "\" is not a number");
+    fail(formatted("\"{}\" is not a number", text));
   }
   return number;
 }
@@ -145,7 +147,7 @@ std::uint64_t Arguments::as_span(std::string_view text) const {
                                : name == "ms" ? 1'000
                                : name == "s"  ? 1'000'000
                                               : 0;
-  if (factor == 0) fail("\"" + std::string(text) + "\" is not a duration like 100us, 500ms or 2s");
+  if (factor == 0) fail(formatted("\"{}\" is not a duration like 100us, 500ms or 2s", text));
   return as_number(text.substr(0, unit)) * factor;
 }
 
@@ -154,7 +156,7 @@ void Arguments::fail(const std::string& what) const {
 }
 
 void Arguments::finish() const {
-  if (has_word()) fail("\"" + words_[next_] + "\" is unexpected");
+  if (has_word()) fail(formatted("\"{}\" is unexpected", words_[next_]));
   for (const auto& [name, value] : options_) {
     if (!asked_.contains(name)) fail(name + "= is unexpected");
   }

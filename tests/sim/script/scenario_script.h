@@ -31,13 +31,15 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
+
 namespace ticketd::sim {
 
 /// An error in the scenario file. The message begins with the line number.
 class ScriptError : public std::runtime_error {
  public:
   ScriptError(std::size_t line, const std::string& what)
-      : std::runtime_error("line " + std::to_string(line) + ": " + what) {}
+      : std::runtime_error(formatted("line {}: {}", line, what)) {}
 };
 
 struct Block {

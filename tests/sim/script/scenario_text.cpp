@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/format.h"
 #include "services/ticket/command.h"
 
 namespace ticketd::sim {
@@ -232,8 +233,8 @@ std::string text_of(const raft::Entry& entry,
   std::string line = place(entry.index, entry.term);
   if (entry.type == raft::EntryType::kNoop) return line + " no-op";
   if (entry.type == raft::EntryType::kConfiguration) {
-    return line + " members " +
-           text_of(raft::Configuration::decode(entry.payload.view()).value(), name);
+    return formatted("{} members {}", line,
+                     text_of(raft::Configuration::decode(entry.payload.view()).value(), name));
   }
   const auto batch = ticket::decode_batch(entry.payload.view());
   if (!batch) return line + " unknown command";
@@ -249,7 +250,7 @@ namespace {
 
 std::pair<raft::Index, raft::Term> as_place(const Arguments& arguments, const std::string& text) {
   const std::vector<std::string> parts = split(text, '/');
-  if (parts.size() != 2) arguments.fail("\"" + text + "\" is not INDEX/TERM");
+  if (parts.size() != 2) arguments.fail(formatted("\"{}\" is not INDEX/TERM", text));
   return {raft::Index(arguments.as_number(parts[0])), raft::Term(arguments.as_number(parts[1]))};
 }
 
@@ -305,7 +306,7 @@ raft::Message message_of(Arguments& arguments) {
     return raft::SnapshotRequest{term, {{index, of_term}, 1, 1, 0, raft::Payload("x")}};
   }
   if (kind == "TimeoutNowRequest") return raft::TimeoutNowRequest{term};
-  arguments.fail("cannot inject a message of kind \"" + kind + "\"");
+  arguments.fail(formatted("cannot inject a message of kind \"{}\"", kind));
 }
 
 }  // namespace ticketd::sim

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "replica/services.h"
 #include "services/series/reads/reads.h"
 #include "services/series/state_machine.h"
@@ -107,7 +108,7 @@ class RecoveredSeries {
   series::Outcome expect(const series::Request& change, series::Verdict verdict) {
     series::Outcome outcome = ask(change);
     verify(outcome.verdict == verdict, change, outcome,
-           "verdict " + std::to_string(static_cast<int>(verdict)));
+           formatted("verdict {}", static_cast<int>(verdict)));
     return outcome;
   }
   void expect_number(const series::Take& take, series::Verdict verdict, std::uint64_t number) {
@@ -206,13 +207,13 @@ class RecoveredSeries {
     const series::Numbers read{list.series, list.period, period.first, period.lines.size() + 1};
     const series::Outcome found = series::answer_read(state_, read);
     verify(found.documents.size() == next - period.first, read, found,
-           "all numbers below " + std::to_string(next));
+           formatted("all numbers below {}", next));
     for (const series::Document& used : list.documents) {
       if (used.reference.empty()) continue;
       const series::Document& line = found.documents[used.number.value() - period.first];
       verify(line.reference == used.reference && line.text == used.text && line.date == used.date &&
                  line.fingerprint == used.fingerprint,
-             read, found, used.text + " of " + used.reference);
+             read, found, formatted("{} of {}", used.text, used.reference));
       expect_number(take_of(latest, used), line.state == series::State::kVoid ? kVoid : kRepeated,
                     used.number.value());
     }

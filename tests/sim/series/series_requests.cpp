@@ -6,13 +6,14 @@
 #include <iterator>
 #include <utility>
 
+#include "base/text/format.h"
 #include "tests/sim/series/number_texts.h"
 
 namespace ticketd::sim {
 
 series::Request SeriesRequests::draw(const SeriesModel& model) {
   // A user that no other request has identifies the request in the log.
-  const std::string user = "user-" + std::to_string(++count_);
+  const std::string user = formatted("user-{}", ++count_);
   const std::uint64_t newest = count_ / kRequestsPerSeries;
   const std::uint64_t index = random_.chance(3, 4) ? newest : random_.below(newest + 1);
   const std::string name = name_of(index);
@@ -62,7 +63,7 @@ std::vector<series::Request> SeriesRequests::draw_group() {
   const std::uint64_t index = count_ / kRequestsPerSeries;
   std::vector<series::Request> takes;
   for (std::uint64_t left = random_.between(2, 5); left > 0; --left) {
-    const std::string user = "user-" + std::to_string(++count_);
+    const std::string user = formatted("user-{}", ++count_);
     if (random_.chance(3, 4)) add_reference(index);
     takes.emplace_back(take(drafts_.size() - 1, user));
   }
@@ -70,7 +71,7 @@ std::vector<series::Request> SeriesRequests::draw_group() {
 }
 
 series::TakeMany SeriesRequests::draw_batch(const SeriesModel& model) {
-  const std::string user = "user-" + std::to_string(++count_);
+  const std::string user = formatted("user-{}", ++count_);
   if (repeated_batch_ && random_.chance(1, 4)) {
     repeated_batch_->user = user;
     return *repeated_batch_;
@@ -164,7 +165,7 @@ series::Request SeriesRequests::draw_for_spare(const std::string& user) {
 
 series::Request SeriesRequests::draw_for_replacement(const SeriesModel& model,
                                                      const std::string& user) {
-  const std::string name = "spare-" + std::to_string(count_ / kRequestsPerSeries);
+  const std::string name = formatted("spare-{}", count_ / kRequestsPerSeries);
   if (!model.all().contains(name)) return series::Declare{name};
   const OneSeriesModel& one = model.all().at(name);
   const std::uint64_t kind = random_.below(8), number = one.next("");
@@ -186,7 +187,7 @@ std::uint64_t SeriesRequests::max(std::uint64_t index) {
 }
 
 std::string SeriesRequests::reference(std::uint64_t id) {
-  if (id % 4 >= 2) return "order-" + std::to_string(id);
+  if (id % 4 >= 2) return formatted("order-{}", id);
   const char* digits = id % 4 == 0 ? "0123456789abcdef" : "0123456789ABCDEF";
   Random random(id / 4);
   std::string uuid = "xxxxxxxx-xxxx-4xxx-xxxx-xxxxxxxxxxxx";

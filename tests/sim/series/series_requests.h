@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "base/text/format.h"
 #include "services/series/request.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/series/series_model.h"
@@ -66,7 +67,7 @@ class SeriesRequests {
   static constexpr std::uint64_t kRequestsPerSeries = 250;
   static constexpr std::uint64_t kRequestsPerPeriod = 80;
 
-  static std::string name_of(std::uint64_t index) { return "series-" + std::to_string(index); }
+  static std::string name_of(std::uint64_t index) { return formatted("series-{}", index); }
   Kind kind_of(std::uint64_t index) const { return static_cast<Kind>((first_kind_ + index) % 3); }
   std::string format_of(std::uint64_t index) const;
   std::uint64_t max(std::uint64_t index);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/text/format.h"
 #include "tests/sim/difference.h"
 #include "tests/sim/violation.h"
 
@@ -47,9 +48,8 @@ bool same(const Outcome& received, const Outcome& applied) {
 }
 
 std::string request_text(const ticket::Request& request) {
-  return "kind " + std::to_string(static_cast<int>(request.kind)) + ", value " +
-         std::to_string(request.value) + ", sequence \"" + request.sequence + "\", key \"" +
-         request.key + '"';
+  return formatted(R"(kind {}, value {}, sequence "{}", key "{}")", static_cast<int>(request.kind),
+                   request.value, request.sequence, request.key);
 }
 
 /// The model judges only the `highest` in the log. This checks that it was the client's own.

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "replica/forwarding/reply_conversion.h"
 #include "services/ticket/api.h"
@@ -274,9 +275,9 @@ std::string Clients::describe_unfinished() const {
   for (std::uint32_t number = 0; number < clients_.size(); ++number) {
     const Client& client = clients_[number];
     if (client.done >= client.wanted && !client.keyed && client.attempt == 0) continue;
-    text += " client " + std::to_string(number) + " at process " + std::to_string(client.process) +
-            (client.attempt != 0 ? " is waiting" : " is idle") +
-            (client.keyed ? " with an idempotency key;" : ";");
+    text += formatted(" client {} at process {}{}{}", number, client.process,
+                      client.attempt != 0 ? " is waiting" : " is idle",
+                      client.keyed ? " with an idempotency key;" : ";");
   }
   return text;
 }

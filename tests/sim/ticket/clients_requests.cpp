@@ -1,6 +1,7 @@
 // The requests that simulated clients send.
 #include <limits>
 
+#include "base/text/format.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/ticket/clients.h"
 
@@ -115,7 +116,7 @@ ticket::Request Clients::draw_request(std::uint32_t number) {
   if (simulation_.plan.calm || request.kind == Kind::kRemove) return request;
   if (random_.chance(knobs.keyed_permille, 1'000)) {
     request.times = 1;
-    request.key = "c" + std::to_string(number) + "-" + std::to_string(++client.keys);
+    request.key = formatted("c{}-{}", number, ++client.keys);
     request.user = number % 3;
   }
   use_as_counter(request, ++turn_);

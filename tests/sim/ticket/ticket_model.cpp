@@ -4,6 +4,8 @@
 #include <iterator>
 #include <limits>
 
+#include "base/text/format.h"
+
 namespace ticketd::sim {
 
 using ticket::Kind;
@@ -28,7 +30,7 @@ Outcome TicketModel::apply(Kind kind, std::string_view sequence, std::uint64_t v
   auto history = histories_.find(sequence);
   if (history == histories_.end()) history = histories_.try_emplace(std::string(sequence)).first;
   if (key.empty()) return change(kind, *history, value, highest);
-  const std::string own = std::string(key) + (user == 0 ? "" : " of " + std::to_string(user));
+  const std::string own = std::string(key) + (user == 0 ? "" : formatted(" of {}", user));
   for (const std::string_view name : {std::string_view(own), key}) {
     const auto position = key_positions_.find(name);
     if (position == key_positions_.end()) continue;
@@ -136,9 +138,8 @@ std::vector<std::string_view> TicketModel::sequences() const {
 }
 
 std::string text_of(const Outcome& outcome) {
-  return "result " + std::to_string(static_cast<int>(outcome.result)) + " first " +
-         std::to_string(outcome.first) + " count " + std::to_string(outcome.count) +
-         (outcome.replayed ? " replayed" : "");
+  return formatted("result {} first {} count {}{}", static_cast<int>(outcome.result), outcome.first,
+                   outcome.count, outcome.replayed ? " replayed" : "");
 }
 
 }  // namespace ticketd::sim

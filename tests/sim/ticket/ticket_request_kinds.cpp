@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/format.h"
 #include "replica/replica.h"
 #include "services/ticket/answers.h"
 #include "services/ticket/api.h"
@@ -72,7 +73,7 @@ services::Answer<ticket::Imported> imported_from(const services::LeaderReply& re
 void send_import(Simulation& simulation, Process& process, ticket::Kind kind, int attempts,
                  const RequestKind::Done& done) {
   const ReferenceLog& reference = simulation.oracle.reference;
-  const ticket::Move added{"imported-" + std::to_string(simulation.statistics.requests), 5};
+  const ticket::Move added{formatted("imported-{}", simulation.statistics.requests), 5};
   const std::vector<ticket::Move> moves{added, {"advanced", 1}};
   for (const ticket::Move& move : moves) {
     simulation.oracle.audit.allow_copies({{kind, move.sequence, move.last}, reference.last()});

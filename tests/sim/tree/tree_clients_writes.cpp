@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/format.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/tree/tree_connection.h"
 #include "tests/sim/violation.h"
@@ -13,17 +14,17 @@ namespace {
 constexpr std::uint64_t kPaths = 4;
 
 tree::Identity draw_user(Random& random) {
-  return {"digest", "user-" + std::to_string(random.below(2)) + ":hash"};
+  return {"digest", formatted("user-{}:hash", random.below(2))};
 }
 
 }  // namespace
 
-std::string TreeClients::draw_path() { return "/node-" + std::to_string(random_.below(kPaths)); }
+std::string TreeClients::draw_path() { return formatted("/node-{}", random_.below(kPaths)); }
 
 /// Some names are so long that a key has only their hash.
 std::string TreeClients::draw_child(const std::string& path) {
   if (random_.chance(1, 16)) return path + "/" + std::string(services::kMaxKeyBytes, 'c');
-  return path + "/child-" + std::to_string(random_.below(2));
+  return formatted("{}/child-{}", path, random_.below(2));
 }
 
 std::string TreeClients::draw_any_path() {
@@ -77,7 +78,7 @@ tree::Change TreeClients::draw_change(Client& client) {
       return tree::SetData{child, data, tree::kAnyVersion};
     }
     case 10: {
-      const std::string brief = "/brief-" + std::to_string(random_.below(2 * kPaths));
+      const std::string brief = formatted("/brief-{}", random_.below(2 * kPaths));
       return tree::Create{brief, "brief", {}, kTtl, false, random_.between(1, kMaxTtlMs)};
     }
     default:

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/text/format.h"
 #include "replica/services.h"
 #include "tests/sim/faults/drills.h"
 #include "tests/sim/simulation.h"
@@ -84,7 +85,7 @@ class TreeWorkload final : public Workload {
 
   std::string leftovers() const override {
     if (audit_.sessions() == 0) return {};
-    return std::to_string(audit_.sessions()) + " sessions of silent clients did not expire";
+    return formatted("{} sessions of silent clients did not expire", audit_.sessions());
   }
   void run_drills(Drills& drills) override {
     drills.drill(has_clients_ && records_at_once_,
