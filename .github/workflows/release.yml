@@ -15,11 +15,11 @@ jobs:
     runs-on: ubuntu-24.04  # has helm
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - run: scripts/release check "$GITHUB_REF_NAME"
       - run: scripts/release chart
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: chart, path: build/dist, if-no-files-found: error, overwrite: true}
 
   libraries:
@@ -27,10 +27,10 @@ jobs:
     runs-on: ubuntu-24.04  # has pip, npm, Maven and Java 17
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - run: scripts/release libraries
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: libraries, path: build/dist, if-no-files-found: error, overwrite: true}
 
   # A package needs the libraries of the Debian release that built it.
@@ -45,7 +45,7 @@ jobs:
     # Debian with git, so that the checkout is a clone.
     container: buildpack-deps:${{ matrix.debian }}-scm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/tools
       - run: scripts/package
@@ -53,7 +53,7 @@ jobs:
           GIT_CONFIG_COUNT: 1
           GIT_CONFIG_KEY_0: safe.directory
           GIT_CONFIG_VALUE_0: "*"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages-${{ matrix.debian }}-${{ runner.arch }}
           path: |
@@ -71,11 +71,11 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0, persist-credentials: false}
       - run: command -v buildah || { sudo apt-get update && sudo apt-get install -y buildah; }
       - run: scripts/release image
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ runner.arch }}
           path: build/dist
@@ -89,9 +89,9 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: {path: build/artifacts}
       - run: scripts/release publish build/artifacts
         env:

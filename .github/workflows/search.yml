@@ -17,7 +17,7 @@ jobs:
       image: debian:12
       options: --privileged --init  # as in test.yml
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - uses: ./.github/actions/tools
       - run: scripts/search 120

@@ -31,12 +31,12 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # for the version, the linters and the last release
           persist-credentials: false
       - uses: ./.github/actions/tools
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: build/releases
           key: releases-${{ matrix.debian }}-${{ hashFiles('tests/process/released/commits') }}
