@@ -1,9 +1,9 @@
 # Compiles ticketd, and installs it in an image of its own. In a clone:
 #
 #   docker build -f package/Dockerfile -t ticketd .
-FROM mambaorg/micromamba:2.9.0 AS micromamba
+FROM docker.io/mambaorg/micromamba:2.9.0 AS micromamba
 
-FROM debian:trixie-slim AS build
+FROM docker.io/library/debian:trixie-slim AS build
 WORKDIR /source
 COPY --from=micromamba /bin/micromamba /usr/bin/
 COPY --from=micromamba /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
@@ -16,7 +16,7 @@ RUN scripts/setup --only package
 COPY . .
 RUN scripts/package
 
-FROM debian:trixie-slim
+FROM docker.io/library/debian:trixie-slim
 # A fixed uid, so that new images can use existing volumes.
 RUN useradd --system --user-group --uid 990 --home-dir /var/lib/ticketd --no-create-home --shell /usr/sbin/nologin ticketd
 COPY --from=build /source/build/release/ticketd_*.deb /tmp/ticketd.deb

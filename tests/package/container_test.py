@@ -84,7 +84,7 @@ class Image:  # pylint: disable=too-few-public-methods
         self._buildah("copy", container, Path(shutil.which("micromamba")).resolve(),
                       "/bin/micromamba")
         self._buildah("copy", container, CERTIFICATES, CERTIFICATES)
-        self._buildah("commit", "--rm", container, f"docker.io/{MICROMAMBA}")
+        self._buildah("commit", "--rm", container, MICROMAMBA)
 
     def _import_base(self) -> None:
         container = self._buildah("from", "scratch")
