@@ -17,6 +17,7 @@ from support import release_data
 from support.harness import Cluster, wait_until
 from support.http_client import Connection
 from support.node import ticketd
+from support.series_takes import put
 from support.shim import Clock
 
 # Members remember each other's addresses. No test listens at these, so none is disturbed.
@@ -103,8 +104,42 @@ def back_up(node, file):
     assert answer.code == 0, answer
 
 
+def record_users(program, directory, expected):
+    """Two users and a stranger send the same idempotency key."""
+    cluster = Cluster("--db-size", 10)
+    node = add_node(cluster, 1, program, directory / "node")
+    users = release_data.add_users(node, cluster.directory / "access")
+    expected.update(release_data.take_as_each_user(node.start(), users))
+    assert node.stop() == 0
+    cluster.destroy()
+
+
+def record_fence(program, directory, expected):
+    """A learner that lacks the last invoice is recovered beside its voter's data. Then they meet."""
+    cluster = Cluster("--db-size", 10)
+    replaced = add_node(cluster, 1, program, directory / "replaced").start()
+    replacement = add_node(cluster, 2, program, directory / "replacement")
+    replacement.join(replaced, "--learner")
+    assert put(replaced, "bills").startswith("200 ")
+    assert put(replaced, "bills/refs/known") == "200 1"
+    cluster.wait_equal()
+    replacement.stop()
+    assert put(replaced, "bills/refs/missing") == "200 2"
+    expected["invoices"] = {"known": 1, "missing": 2}
+    replaced.stop()
+    answer = ticketd(*replacement.command_line("recover", "--yes", "--forward", "clock"),
+                     program=program)
+    assert answer.code == 0, answer
+    for node in (replacement, replaced):
+        node.rejoin()
+    for node in (replacement, replaced):
+        node.wait_line(" fenced: ")
+    assert not cluster.close()
+
+
 def main(program, name):
-    for kind, record in (("data", record_single_nodes), ("cluster", record_cluster)):
+    for kind, record in (("data", record_single_nodes), ("cluster", record_cluster),
+                         ("users", record_users), ("fenced", record_fence)):
         with archive(name, kind) as (directory, expected):
             record(Path(program).resolve(), directory, expected)
 

@@ -54,6 +54,16 @@ class SingleNodes(DataTest):
                     self.assertEqual(0, node.stop())
                     self.assert_exit(0, ticketd("verify", "--path", node.directory))
 
+    def test_each_user_gets_the_first_answer_to_its_idempotency_key(self):
+        for name in releases.SINCE_2_0:
+            cluster = self.new_cluster()
+            expected = releases.unpack(name, "users", cluster.directory)
+            node = cluster.add(1, directory=cluster.directory / "node")
+            users = release_data.add_users(node, cluster.directory / "access")
+            # In this order, new takes would get other numbers.
+            answers = release_data.take_as_each_user(node.rejoin(), users, reversed(expected))
+            self.assertEqual(expected, answers, name)
+
 
 class Clusters(DataTest):
     def assert_tree(self, node, expected):
@@ -67,10 +77,10 @@ class Clusters(DataTest):
             release_data.call(successor, Op.CREATE(release_data.EPHEMERAL_PATH))
 
     def open_each(self, absent=None, options=()):
-        for name in releases.NAMES:
-            with self.subTest(name):
+        for recording in releases.CLUSTERS:
+            with self.subTest(recording):
                 cluster = self.new_cluster(0, *options)
-                expected = releases.unpack(name, "cluster", cluster.directory)
+                expected = releases.unpack(*recording, cluster.directory)
                 for node in releases.add_recorded_nodes(cluster, zookeeper=True):
                     if node.id != absent:
                         node.rejoin(wait=False)
@@ -87,12 +97,12 @@ class Clusters(DataTest):
 
     def test_only_the_first_recorded_node_has_applied_its_entries(self):
         last_sequence = release_data.SEQUENCES[-1].encode()
-        for name in releases.NAMES:
+        for recording in releases.CLUSTERS:
             directory = self.new_cluster().directory
-            releases.unpack(name, "cluster", directory)
+            releases.unpack(*recording, directory)
             self.assertEqual([True, False, False],
                              [last_sequence in (directory / f"node{node_id}/data.mdb").read_bytes()
-                              for node_id in (1, 2, 3)], name)
+                              for node_id in (1, 2, 3)], recording)
 
     def test_a_stopped_cluster_opens_even_if_it_is_told_to_hold_its_log_format(self):
         self.open_each(options=["--hold-format"])
@@ -155,10 +165,10 @@ class FullDisk(DataTest):
                 close_cleanly(cluster)
 
     def test_a_cluster_says_what_to_do_and_loses_nothing(self):
-        for name in releases.NAMES:
-            with self.noting(name):
+        for recording in releases.CLUSTERS:
+            with self.noting(recording):
                 # A leader hands over if another node notices the free space first.
-                cluster, expected = self.unpack_and_fill(name, "cluster", "--db-size", 64,
+                cluster, expected = self.unpack_and_fill(*recording, "--db-size", 64,
                                                          "--redirect", "proxy")
                 self.assert_advice_until_there_is_space(releases.add_recorded_nodes(cluster))
                 self.assert_goes_on(cluster.leader(), expected["contents"])
@@ -174,13 +184,13 @@ class FullDisk(DataTest):
 
 class Disasters(DataTest):
     def start(self, commands):
-        """Makes a new cluster for each pair of a release and a command, from its backup or from a
-        node that has applied nothing. Returns pairs of the new node and the recorded contents."""
+        """Makes a new cluster for each pair of a recording and a command, from its backup or from
+        a node that has applied nothing. Returns pairs of the new node and the recorded contents."""
         started = []
         # Each command looks for old members for seconds, so they all do that at once.
-        for name, command in commands:
+        for recording, command in commands:
             cluster = self.new_cluster()
-            expected = releases.unpack(name, "cluster", cluster.directory)
+            expected = releases.unpack(*recording, cluster.directory)
             for other in ("node1", "node3"):
                 shutil.rmtree(cluster.directory / other)
             node = cluster.add(4 if command[0] == "restore" else 2, zookeeper=True)
@@ -207,20 +217,20 @@ class Disasters(DataTest):
             self.assertEqual({path: expected["tree"][path] for path in tree}, tree)
         self.assert_all_features(node, releases.NEWEST_FORMAT)
 
-    def check_each(self, names, command):
-        started = self.start((name, (*command, "--forward", FORWARD)) for name in names)
-        for name, (node, expected) in zip(names, started):
-            with self.subTest(name):
+    def check_each(self, recordings, command):
+        started = self.start((each, (*command, "--forward", FORWARD)) for each in recordings)
+        for recording, (node, expected) in zip(recordings, started):
+            with self.subTest(recording):
                 self.assert_moved_forward(node, expected)
 
     def test_a_node_with_entries_that_are_not_applied_is_recovered(self):
-        self.check_each(releases.NAMES, ["recover"])
+        self.check_each(releases.CLUSTERS, ["recover"])
 
     def test_the_backup_of_every_release_but_the_first_is_restored(self):
-        self.check_each(releases.NAMES[1:], RESTORE)
+        self.check_each(releases.CLUSTERS[1:], RESTORE)
 
     def test_series_start_paused_after_a_backup_from_before_series_is_restored(self):
-        for node, _ in self.start(("6514a30", (*RESTORE, "--forward", forward))
+        for node, _ in self.start((("6514a30", "cluster"), (*RESTORE, "--forward", forward))
                                   for forward in (FORWARD, 0)):
             used = node.directory.with_name("used")
             used.write_text("order-1,1\n", encoding="ascii")

@@ -8,16 +8,14 @@ released/upgrade.toml. See "The last release's manual" in README.md.
 import unittest
 from collections.abc import Callable
 
-import tomllib
-
+import releases
 from support.harness import main
 from support.manual import CODE_TESTS, OTHER_TESTS, Reader
 from support.node import ROOT
 from support.released_manual import ReleasedManual, files_of
 
 CHANGES = (ROOT / "tests/process/released/upgrade.toml").read_text("utf-8")
-MANUAL = ReleasedManual(files_of(tomllib.loads(CHANGES)["release"]), CHANGES,
-                        OTHER_TESTS + CODE_TESTS)
+MANUAL = ReleasedManual(files_of(releases.NAMES[-1]), CHANGES, OTHER_TESTS + CODE_TESTS)
 
 
 class LastRelease(unittest.TestCase):
@@ -76,7 +74,7 @@ class Check(unittest.TestCase):
         return manual.failure_of(reader.case)
 
     def test_a_command_that_the_program_has_lost_fails_until_a_step_replaces_it(self):
-        transcript = "$ ticketd --gone\nticketd 1.3.0..."
+        transcript = "$ ticketd --gone\nticketd 2.0.0..."
         self.assertIn("but the page has", self.failure_of(made_up(transcript)))
         manual = made_up(transcript, step("--gone", "--version"))
         self.assertEqual(("", []), (self.failure_of(manual), manual.wrong_entries(CHANGELOG)))

@@ -11,6 +11,10 @@ from support.node import ROOT
 FOLDER = Path(__file__).parent / "released"
 # Names of the releases, oldest first. Each is the release's commit.
 NAMES = tuple((FOLDER / "commits").read_text("ascii").split())
+# These releases also have the archive "users", and "fenced" with the contents of record_release.py.
+SINCE_2_0 = NAMES[NAMES.index("11dd796"):]
+# The release and the archive of each stopped cluster.
+CLUSTERS = (*((name, "cluster") for name in NAMES), ("11dd796", "held"))
 _FORMATS = (ROOT / "raft/log_format.h").read_text("utf-8")
 NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)", _FORMATS)[1])
 # The log format of the last release. A leader activates it at once on older data.

@@ -10,6 +10,7 @@ from urllib.parse import quote
 from support.http_client import Connection
 from support.pace import wait_until
 from support.redis_client import redis_cli
+from support.users import Users
 from support.zookeeper_requests import ALL, READ, Mode, Op, digest, encode
 from support.zookeeper_wire import ERRORS, Client, serves
 
@@ -198,7 +199,24 @@ def read_tree(client, paths=(*LASTING_PATHS, EPHEMERAL_PATH)):
                    for operation in (Op.GET_DATA, Op.GET_ACL, Op.GET_CHILDREN)] for path in paths}
 
 
-# --- Everything but the tree ----------------------------------------------------------------------
+# --- Idempotency keys of users --------------------------------------------------------------------
+
+def add_users(node, file):
+    """Gives a node that is not running an access file. Only the users' names are part of the data."""
+    users = Users(file, ann="take", bob="take")
+    users.write("take observe", ann="take", bob="take")
+    node.options += ["--access", file]
+    return users
+
+
+def take_as_each_user(node, users, names=("ann", "", "bob")):
+    """Returns the number that each user gets for the same key. The empty name is no user."""
+    with Connection(node.http_endpoint) as connection:
+        return {name: connection.post("/seq/keyed", [*users.bearer(name), "Idempotency-Key: k"]).text
+                for name in names}
+
+
+# --- Everything but the tree and the users --------------------------------------------------------
 
 READERS = {
     "next": lambda connection: int(connection.post().text),

@@ -64,7 +64,6 @@ class ReleasedManual:
         self._files = files
         self._moved: dict[str, list[str]] = tables.pop("moved", {})
         new_pages = tables.pop("new", [])
-        tables.pop("release", None)
         self.edits = [Edit(step["changelog"], file, old, new) for step in tables.pop("step", [])
                       for file, texts in step["edit"].items() for old, new in texts.items()]
         assert not tables, f"unknown entries: {tables}"
