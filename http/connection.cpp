@@ -139,6 +139,7 @@ bool Connection::admit_large(const Request& head, std::uint64_t bytes) {
                         .persistent = persistent,
                         .without_body = request.method == Method::kHead,
                         .wants_problem = request.accept.wants_problem(),
+                        .has_idempotency_key = request.idempotency_keys > 0,
                         .site = known_site(request.origin)};
   if (!persistent) {
     connection_.end_input();

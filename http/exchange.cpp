@@ -56,6 +56,10 @@ void Reply::break_off() const {
   connection_->end_answer();
 }
 
+bool Reply::has_idempotency_key() const {
+  return connection_->pipeline_.framing(place_).has_idempotency_key;
+}
+
 bool Reply::client_has_left() const { return connection_->connection_.client_has_left(); }
 
 bool Reply::probe_is_abandoned() const {

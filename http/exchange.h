@@ -17,8 +17,8 @@ namespace ticketd::http {
 
 class Connection;
 
-/// Answers a request asynchronously. Call exactly one of its functions, once, on the event loop's
-/// thread. The connection stays alive until then, even if the client has disconnected.
+/// Answers a request asynchronously. Answer exactly once, on the event loop's thread. The
+/// connection stays alive until then, even if the client has disconnected.
 class Reply {
  public:
   /// Gets a new Reply once the client has taken the previous part. Not called if the client leaves.
@@ -39,6 +39,8 @@ class Reply {
   void send_part(std::string_view part, NextPart next) const;
   /// Closes the connection. The client notices that the body is incomplete.
   void break_off() const;
+  /// Requires that the request is not answered yet.
+  bool has_idempotency_key() const;
   /// Returns true if the client has closed or half-closed the connection. The request must still be
   /// answered.
   bool client_has_left() const;

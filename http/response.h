@@ -72,6 +72,8 @@ struct Framing {
   bool without_body = false;
   /// True if the client wants a refusal as application/problem+json.
   bool wants_problem = false;
+  /// True if the request has an Idempotency-Key, so that a 504 may invite a retry.
+  bool has_idempotency_key = false;
   /// Origin of the web page that sent the request, if --web-pages lists that origin. The response
   /// then gets CORS headers, so that the page can read it. Must outlive the response.
   std::string_view site{};

@@ -14,11 +14,11 @@ namespace ticketd::http {
 namespace {
 
 bool has_names_in_parameters(const TicketRoute& route) {
-  return route.parse == look_up_sequences || route.parse == list_sequences;
+  return route.path == "/seq" || route.path == "/seq/";
 }
 
 bool is_forbidden(const TicketRoute& route, const Options& options) {
-  return route.counted == &metrics::kDelete && !options.allow_delete;
+  return route.method == Method::kDelete && !options.allow_delete;
 }
 
 /// Returns the error response if the client lacks the permission for one of the sequences.
@@ -36,10 +36,9 @@ std::optional<Response> refuse(const Exchange& exchange, access::Permission perm
 /// Responds to one request when the service has answered.
 struct Answerer {
   Reply reply;
-  Shape shape;
+  Shape shape = Shape::kNumber;
   /// Status for a redirect to the leader.
-  Status moved;
-  bool has_idempotency_key = false;
+  Status moved = Status::kTemporaryRedirect;
 
   void operator()(const ticket::Answer& answer) const {
     const auto* done = std::get_if<ticket::Done>(&answer);
@@ -52,7 +51,8 @@ struct Answerer {
     const auto* done = std::get_if<ticket::Done>(&answer);
     if (done != nullptr) return reply.send(http::done(shape, *done), ticket::outcome_of(answer));
     if (const auto* unknown = std::get_if<services::Unknown>(&answer)) {
-      return reply.send(outcome_unknown(*unknown, has_idempotency_key), metrics::Outcome::kUnknown);
+      const bool may_retry = reply.has_idempotency_key();
+      return reply.send(outcome_unknown(*unknown, may_retry), metrics::Outcome::kUnknown);
     }
     refuse(std::get<services::Refusal>(answer));
   }
@@ -82,17 +82,16 @@ class Handler {
       : route_(route),
         service_(service),
         mode_(redirect_mode(route, options)),
-        is_forbidden_(is_forbidden(route, options)) {}
+        is_forbidden_(is_forbidden(route, options)),
+        has_names_in_parameters_(has_names_in_parameters(route)) {}
 
   [[gnu::flatten]] void operator()(const Exchange& exchange) {
     Parameters given(exchange.request(), *route_.signature);
     auto parsed = route_.parse(exchange.request(), exchange.key(), given);
     auto* asked = std::get_if<ParsedRequest>(&parsed);
-    if (asked != nullptr && is_forbidden_) {
-      return exchange.answer(delete_forbidden(), route_.counted);
-    }
     if (asked == nullptr) return exchange.answer(std::get<Response>(parsed), route_.counted);
-    if (has_names_in_parameters(route_)) {
+    if (is_forbidden_) return exchange.answer(delete_forbidden(), route_.counted);
+    if (has_names_in_parameters_) {
       const ticket::Query& query = std::get<ticket::Read>(asked->what).query;
       if (const auto refusal = refuse(exchange, route_.needs, query)) {
         return exchange.answer(*refusal, route_.counted);
@@ -116,33 +115,28 @@ class Handler {
     const bool waits = read != nullptr && read->at_least;
     if (waits && !exchange.begin_waiting()) return exchange.answer(no_room_to_wait());
     auto* change = std::get_if<ticket::Request>(&asked.what);
-    const bool has_key = change != nullptr && !change->key.empty();
-    if (has_key) change->user = ticket::user_number(exchange.principal().user_name());
+    if (change != nullptr && !change->key.empty()) {
+      change->user = ticket::user_number(exchange.principal().user_name());
+    }
     const Reply reply = exchange.later(waits ? nullptr : route_.counted, bytes_at_most(asked));
     if (change != nullptr && asked.shape == Shape::kNumber && !redirects) {
-      return has_key ? ask_for_number<true>(std::move(*change), reply)
-                     : ask_for_number<false>(std::move(*change), reply);
+      // The most frequent request. std::function stores a callback of this size without an
+      // allocation. A pipeline's rate depends on that, and on the gnu::flatten along this path
+      // (docs/internals/benchmarks.md#shortcuts).
+      const auto answered = [reply](const ticket::Answer& answer) { Answerer{reply}(answer); };
+      static_assert(sizeof answered <= 16);
+      return service_.ask(std::move(*change), if_follower, answered);
     }
-    Answerer done{reply, asked.shape, redirect_status(exchange.request().method, mode_), has_key};
+    Answerer done{reply, asked.shape, redirect_status(exchange.request().method, mode_)};
     std::visit([&](auto& what) { service_.ask(std::move(what), if_follower, std::move(done)); },
                asked.what);
-  }
-
-  /// Fast path for the most frequent request. A callback that captures only the Reply is small
-  /// enough to avoid an allocation. A pipeline's rate depends on that, and on the gnu::flatten
-  /// along this path (docs/internals/benchmarks.md#shortcuts).
-  template <bool kHasKey>
-  void ask_for_number(ticket::Request&& change, Reply reply) const {
-    const auto answered = [reply](const ticket::Answer& answer) {
-      Answerer{reply, Shape::kNumber, Status::kTemporaryRedirect, kHasKey}(answer);
-    };
-    service_.ask(std::move(change), ticket::IfFollower::kForward, answered);
   }
 
   const TicketRoute& route_;
   ticket::Api& service_;
   const RedirectMode mode_;
   const bool is_forbidden_;
+  const bool has_names_in_parameters_;
 };
 
 }  // namespace

@@ -128,6 +128,16 @@ TEST_CASE_FIXTURE(ServerFixture, "a request with an unknown outcome gets 504") {
   CHECK(body_of(answer).find("outcome unknown") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(ServerFixture, "a 504 invites a retry only if the request has a key") {
+  service.answer = services::Unknown{"the leader changed."};
+  start();
+  for (const std::string target : {"/", "/seq/a?count=5"}) {
+    const std::string head = "POST " + target + " HTTP/1.0\r\nAccept: application/problem+json\r\n";
+    CHECK(exchange(head + "\r\n").contains(R"("retry":false)"));
+    CHECK(exchange(head + "Idempotency-Key: k\r\n\r\n").contains(R"("retry":true)"));
+  }
+}
+
 TEST_CASE_FIXTURE(ServerFixture,
                   "a follower refuses an invalid path or method without asking the leader") {
   service.leader = services::LeaderThere{{"", {{"http", "10.0.0.1:8080"}}}};
