@@ -42,12 +42,12 @@ BUGS = (
     Bug("download-passes-its-measured-end",
         "a take breaks off a download over HTTP/1.0", (
             Edit("http/routes/series_csv.cpp",
-                 "if (measured_ && *document.number >= measured_->end)", "if (false)"),
+                 "if (end_ && *document.number >= *end_)", "if (false)"),
         ), test=DOWNLOADS),
     Bug("download-ends-well-without-majority",
         "a download that loses the majority ends as if it were complete", (
-            Edit("http/routes/series_csv.cpp", "? reply.break_off()\n",
-                 '? reply.send_part("", nullptr)\n'),
+            Edit("http/routes/series_csv.cpp", "if (page == nullptr) return reply.break_off();",
+                 'if (page == nullptr) return reply.send_part("", nullptr);'),
         ), test=DOWNLOADS),
     Bug("last-period-decides-the-columns",
         "the CSV of a whole series shows imports only if its last period has some", (
