@@ -10,6 +10,7 @@
 
 #include "base/address.h"
 #include "base/durability.h"
+#include "base/result.h"
 #include "http/options.h"
 #include "raft/types.h"
 #include "replica/members/standing.h"
@@ -129,6 +130,8 @@ struct Begin {
   bool is_go_line = false;
   /// The --dir of such a line, which may also hold other nodes. Empty if it is not used.
   std::string parent{};
+  /// Set if `contact` is not a peer address. Returns one, and may block.
+  std::function<Result<std::string>()> find_contact{};
 };
 
 class Signals;

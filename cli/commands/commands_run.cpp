@@ -9,6 +9,7 @@
 #include "base/text/format.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/foreign_data.h"
+#include "cli/commands/redis_contact.h"
 #include "cli/console.h"
 #include "cli/daemon/daemon.h"
 #include "cli/daemon/node_log.h"
@@ -49,6 +50,9 @@ int run_here(const RunCommand& command, const ReadAgain& read_again,
   server::Begin begin = command.begin;
   begin.follows_damage = store::was_restarted();
   begin.force = begin.force && !begin.follows_damage;
+  if (begin.is_go_line) {
+    begin.find_contact = [&] { return wait_for_leader_at(begin.contact, begin.advice); };
+  }
   bool published = true;
   const int code = server::run_node(command.node, begin, signals, [&](const std::string& caveat) {
     if (pid_file) {

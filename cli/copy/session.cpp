@@ -1,14 +1,11 @@
 #include "cli/copy/session.h"
 
-#include <poll.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <thread>
 #include <utility>
 
 #include "base/text/format.h"
+#include "cli/protocol_clients/blocking.h"
 
 namespace ticketd::copy {
 
@@ -27,14 +24,6 @@ constexpr std::size_t kUnsentBytes = 1 << 20;
 constexpr std::size_t kFewer = 8;
 /// A request fails once the connection has broken this many times while sending it.
 constexpr int kBreaksMax = 3;
-
-/// Returns false if there was no event before `until`.
-bool wait_for(int descriptor, short events, Clock::time_point until) {
-  // Round up, so that poll() does not return just before `until`.
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now()).count();
-  pollfd waited{descriptor, events, 0};
-  return ::poll(&waited, 1, static_cast<int>(std::clamp<std::int64_t>(left, 0, 60'000))) > 0;
-}
 
 }  // namespace
 
@@ -77,16 +66,8 @@ void Session::pause() {
 Status Session::open(const std::string& server, Clock::time_point until) {
   const Result<std::vector<client::Endpoint>> endpoints = client::resolve(server);
   if (!endpoints) return endpoints.error();
-  Status connected;
-  for (const client::Endpoint& each : *endpoints) {
-    connection_.close();
-    connected = connection_.open(each, options_.tls);
-    if (!connected) continue;
-    connected = wait_for(connection_.descriptor(), POLLOUT, until)
-                    ? connection_.finish_connecting()
-                    : Error{std::strerror(ETIMEDOUT)};
-    if (connected) return {};
-  }
+  const Status connected = client::connect_to_any(connection_, *endpoints, options_.tls, until);
+  if (connected) return {};
   return Error{formatted("cannot connect to {}: {}", server, connected.error().message)};
 }
 
@@ -140,17 +121,7 @@ void Session::close() {
   connection_.close();
 }
 
-// --- Sending and receiving -----------------------------------------------------------------------
-
-Result<bool> Session::exchange(Clock::time_point until) {
-  const bool sends = connection_.wants_to_send();
-  const auto events = static_cast<short>(sends ? POLLIN | POLLOUT : POLLIN);
-  if (!wait_for(connection_.descriptor(), events, until)) return false;
-  Status done = sends ? connection_.send() : Status();
-  if (done) done = connection_.receive();
-  if (!done) return done.error();
-  return true;
-}
+// --- Receiving -----------------------------------------------------------------------------------
 
 Result<std::optional<std::string_view>> Session::take_frame() {
   std::string_view rest = connection_.received();
@@ -167,7 +138,7 @@ Result<std::string_view> Session::next_frame(Clock::time_point until) {
     const auto frame = take_frame();
     if (!frame) return frame.error();
     if (*frame) return **frame;
-    const Result<bool> moved = exchange(until);
+    const Result<bool> moved = client::transfer(connection_, until);
     if (!moved) return moved.error();
     if (!*moved && Clock::now() >= until) return Error{"it does not respond"};
   }
@@ -199,7 +170,7 @@ Result<std::vector<Answer>> Session::ask(const std::vector<Request>& requests) {
            connection_.unsent().size() < kUnsentBytes) {
       send(requests[sent++]);
     }
-    const Result<bool> moved = exchange(heard + options_.silence);
+    const Result<bool> moved = client::transfer(connection_, heard + options_.silence);
     if (moved && *moved) heard = Clock::now();
     if (moved && take_answers(answers) && Clock::now() < heard + options_.silence) continue;
     connection_.close();
@@ -250,7 +221,7 @@ Status Session::listen(Clock::time_point until) {
   while (changed_.empty() && Clock::now() < until && connection_.is_open()) {
     std::vector<Answer> none;
     // After an error, close the connection. The next request opens a new one.
-    if (!exchange(until) || !take_answers(none)) connection_.close();
+    if (!client::transfer(connection_, until) || !take_answers(none)) connection_.close();
   }
   return {};
 }

@@ -72,11 +72,8 @@ class Session {
   Status open(const std::string& server, Clock::time_point until);
   Status enter(const std::string& server);
   Status authenticate(Clock::time_point until);
-  /// Waits until the socket is ready, then sends and receives. Returns false if a signal arrives,
-  /// or if nothing has happened by the time `until`.
-  Result<bool> exchange(Clock::time_point until);
   /// Returns the next received frame, or nullopt if there is none. The frame is valid until the
-  /// next call of exchange().
+  /// next call of client::transfer().
   Result<std::optional<std::string_view>> take_frame();
   Result<std::string_view> next_frame(Clock::time_point until);
   void send(const Request& request);

@@ -182,7 +182,7 @@ Error MemberDisk::give_up(std::string why) {
 
 Status MemberDisk::join() {
   Result<std::string> contact = begin_.contact;
-  if (begin_.is_go_line) run_blocking_([&] { contact = ask_redis_for_leader(begin_); });
+  if (begin_.find_contact) run_blocking_([&] { contact = begin_.find_contact(); });
   return contact ? apply(*contact, begin_.replace) : contact.error();
 }
 

@@ -14,7 +14,7 @@
 #include "replica/members/callers.h"
 #include "replica/members/standing.h"
 #include "server/join/admission.h"
-#include "server/join/cluster_search.h"
+#include "server/join/founding_guard.h"
 #include "server/join/list_entry.h"
 #include "server/join/repair.h"
 #include "server/run.h"

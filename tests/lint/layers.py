@@ -41,7 +41,7 @@ ALLOWED = {
     "cli/load": {"base", "cli/protocol_clients", "net/tls", "zookeeper/jute"},
     "cli/copy": {"base", "cli/protocol_clients", "net/tls", "store", "zookeeper/jute"},
     "cli": {"net/access", "base", "raft", "services", *BESIDES_TREE, "store", "net", "net/tls",
-            "net/io", "replica", "server", "cli/load", "cli/copy"},
+            "net/io", "replica", "server", "cli/protocol_clients", "cli/load", "cli/copy"},
     "tests/sim": {"base", "base/metrics", "raft", "services", *SERVICES, "store", "net", "replica"},
     "jepsen": {"base", "cli/protocol_clients", "net/tls", "zookeeper/jute"},
 }

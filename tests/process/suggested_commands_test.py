@@ -51,7 +51,7 @@ NOT_FOLLOWED = {
     "manual_test.py runs it": {"foreign_data": "import", "go_start_line": "start"},
     "founding_test.py runs it": {
         "founding": "found", "commands_run": "found", "suggested_commands": "found",
-        "callers": "recover", "cluster_search": "join"},
+        "callers": "recover", "founding_guard": "join"},
     "redis_counters_test.py runs it": {"counter_guard": "import, unlock"},
     "membership_test.py runs it": {"admission": "drop", "join_progress": "leave"},
     "returning_site_test.py runs it": {"fence_text": "backup, drop, join, keep"},

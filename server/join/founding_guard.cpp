@@ -1,40 +1,12 @@
-#include "server/join/cluster_search.h"
+#include "server/join/founding_guard.h"
 
 #include <algorithm>
-#include <array>
-#include <asio/ip/tcp.hpp>
-#include <chrono>
-#include <thread>
 
-#include "base/log/logger.h"
-#include "base/text/escaped.h"
 #include "base/text/format.h"
 #include "store/files/file.h"
 #include "store/files/layout.h"
 
 namespace ticketd::server {
-
-Result<std::string> ask_redis_for_leader(const Begin& begin) {
-  const Address member = parse_address(begin.contact).value();
-  for (std::string logged;; std::this_thread::sleep_for(std::chrono::milliseconds(300))) {
-    asio::ip::tcp::iostream stream;
-    stream.expires_after(std::chrono::seconds(5));
-    stream.connect(member.host, std::to_string(member.port));
-    stream << "RAFT.LEADER\r\n" << std::flush;
-    std::array<char, 512> line{};
-    stream.getline(line.data(), line.size(), '\r');
-    const std::string reply = line.data();
-    if (stream.good() && reply.starts_with('+') && parse_address(reply.substr(1))) {
-      return reply.substr(1);
-    }
-    const std::string failure =
-        formatted("the Redis address {} names no leader ({}).{}", begin.contact,
-                  reply.empty() ? stream.error().message() : escaped(reply), begin.advice);
-    if (reply.starts_with("-NOAUTH") || reply.starts_with("-NOPERM")) return Error{failure};
-    if (failure != logged) logger::warn("waiting to be admitted: {}", failure);
-    logged = failure;
-  }
-}
 
 bool had_member(const std::string& path) {
   return store::exists(store::in_directory(path, store::kMemberFile));

@@ -1,4 +1,4 @@
-// Finds the cluster of an empty node whose start line names no peer address.
+// Keeps a node that has lost its data from founding a second cluster, which would repeat numbers.
 #pragma once
 
 #include <string>
@@ -8,10 +8,6 @@
 #include "server/run.h"
 
 namespace ticketd::server {
-
-/// Asks the Redis port at `begin.contact` for the leader's peer address. Blocks until there is one,
-/// and fails only if the port needs a token.
-Result<std::string> ask_redis_for_leader(const Begin& begin);
 
 /// Returns true if a member of a cluster has used the directory, even if its database is gone.
 bool had_member(const std::string& path);
