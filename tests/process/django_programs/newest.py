@@ -312,6 +312,15 @@ class Newest(Case):
                 sql("""UPDATE pg_index SET indisvalid = false
                        WHERE indrelid = 'shop_rent'::regclass AND indexprs IS NOT NULL""")
 
+    def test_the_job_warns_of_a_format_that_fails_but_not_of_an_outage(self):
+        self.add_tenant_with_a_new_layout()
+        with mock.patch.object(client().cluster, "ask", side_effect=errors.Unavailable()):
+            self.assertEqual("", command("job", "rents"))
+        failing = Series("rents", per="tenant", format=mock.Mock(side_effect=KeyError(1)))
+        with mock.patch.object(Rent, "series", failing):
+            self.assertEqual("cannot index the numbers of Rent: KeyError(1)\n",
+                             command("job", "rents"))
+
     def test_the_job_prints_the_statements_for_an_unmanaged_table(self):
         search = self.add_tenant_with_a_new_layout()
         with mock.patch.object(Rent._meta, "managed", False):

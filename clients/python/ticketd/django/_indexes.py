@@ -11,11 +11,12 @@ import hashlib
 from collections.abc import Iterable
 from typing import Any
 
-from django.db import connections, router, transaction
+from django.db import DatabaseError, connections, router, transaction
 from django.db.models import Index
 
 from ticketd.django import _newest, guard
 from ticketd.django.series import Series
+from ticketd.errors import Error
 
 _PREFIX = "ticketd_newest_"
 _RECENT_ROWS = 100
@@ -44,6 +45,29 @@ def update(model: Any, using: str) -> None:
         _run(using, statement)
 
 
+def complete(model: Any, using: str) -> str:
+    """Builds the indexes that `migrate` could not know. Returns a warning, or ""."""
+    try:
+        recent = recent_series(model, using)
+        statements = missing(model, using, recent + model.series.in_ticketd()) if recent else []
+    except Error:
+        return ""  # takes report an outage, and the next run tries again
+    except Exception as error:  # pylint: disable=broad-except
+        # A tenant's format is a function of the application, and must not fail the job.
+        return f"cannot index the numbers of {model.__name__}: {error!r}"
+    if not statements:
+        return ""
+    reason = "Django does not manage the table"
+    if is_managed(model, using):
+        try:
+            _build(model, using, statements)
+            return ""
+        except DatabaseError as error:
+            reason = str(error).partition("\n")[0]
+    return (f"the table of {model.__name__} lacks an index, so takes are slow ({reason}). "
+            f"{advice(statements)}")
+
+
 def recent_series(model: Any, using: str) -> list[Series]:
     """Of all tenants, this returns only those of the last rows, so that it stays cheap.
     Returns nothing if the table cannot be indexed."""
@@ -65,17 +89,6 @@ def missing(model: Any, using: str, series: Iterable[Series]) -> list[str]:
     return statements
 
 
-def build(model: Any, using: str, statements: list[str]) -> None:
-    """Runs the result of missing() while the application writes. Two jobs may overlap."""
-    connection = connections[using]
-    is_concurrent = connection.vendor == "postgresql" and connection.get_autocommit()
-    if is_concurrent and _run(using, _IN_PROGRESS, guard.table_of(model, using)):
-        return
-    with contextlib.nullcontext() if is_concurrent else transaction.atomic(using):
-        for each in statements:
-            _run(using, each.replace("INDEX", "INDEX CONCURRENTLY", 1) if is_concurrent else each)
-
-
 def advice(statements: list[str]) -> str:
     return "As the owner of the table, run:" + "".join(f"\n{each};" for each in statements)
 
@@ -92,6 +105,17 @@ def drop_in_sqlite(models: Iterable[Any], using: str) -> None:
     for [name] in _run(using, "SELECT name FROM sqlite_master WHERE type = 'index'"):
         if name.startswith(_PREFIX) and name not in kept:
             _run(using, f"DROP INDEX IF EXISTS {name}")
+
+
+def _build(model: Any, using: str, statements: list[str]) -> None:
+    """Runs the result of missing() while the application writes. Two jobs may overlap."""
+    connection = connections[using]
+    is_concurrent = connection.vendor == "postgresql" and connection.get_autocommit()
+    if is_concurrent and _run(using, _IN_PROGRESS, guard.table_of(model, using)):
+        return
+    with contextlib.nullcontext() if is_concurrent else transaction.atomic(using):
+        for each in statements:
+            _run(using, each.replace("INDEX", "INDEX CONCURRENTLY", 1) if is_concurrent else each)
 
 
 def _has_columns(model: Any, using: str) -> bool:
