@@ -19,6 +19,7 @@ from support.pace import wait_until
 
 ticketd = python_library()
 throwaway = python_library("testing").throwaway
+read_text = python_library("texts").read
 Client, Take, errors = ticketd.Client, ticketd.Take, ticketd.errors
 
 
@@ -60,6 +61,27 @@ class OnANode(ProcessTest):
         self.series.take_many(Take(f"p{n}", period=f"p{n}") for n in range(1000))
         self.assertEqual({"x": 2001, "y": 1, **{f"p{n}": 1 for n in range(1000)}},
                          self.series.periods())
+
+    def test_the_library_reads_the_text_of_a_number_as_the_server_does(self):
+        cases = [("({year}) {number:3}.", {"restart": "yearly"}, None),
+                 ("{number}{yy}", {"restart": "yearly"}, None),
+                 ("{yy}{month}{number}", {"restart": "monthly"}, None),
+                 ("é{day}.{month}.{year}+{number:4}", {"restart": "daily"}, None)]
+        cases += [(text, {"max": 9999}, period) for period in ("2026", "1-1", "n.ö") for text in (
+            "{period}-{number}", "{number}-{period}", "{period}{number:4}", "{number:4}{period}",
+            "{period}7{yy}{number:4}", "R:{number:2}/{year}/{period}!")]
+        for name, (text_format, more, period) in enumerate(cases):
+            series = self.client.series(f"s{name}", format=text_format, start=99, **more)
+            for reference in "ab":
+                taken = series.take(reference, date="2024-02-03", period=period)
+                self.assertEqual((taken.period, taken.number), read_text(taken.text, text_format))
+            self.assertIsNone(read_text("x", text_format))
+
+    def test_a_lost_number_is_noticed_if_its_period_touches_its_counter(self):
+        series = self.client.series("s", format="{period}{number:3}", max=999)
+        series.take("a", period="2026")
+        self.assertRaises(errors.RegisterBehind, series.void, "b", "why", number="2026002")
+        self.assertEqual("2025002", series.void("b", "why", number="2025002").text)
 
     def test_refused_batches_and_wrong_arguments_take_nothing(self):
         self.series.void("b", "why")

@@ -1,9 +1,11 @@
 """Reads the printed numbers of a series."""
 
 import re
+import string
 from typing import Any
 
-_PARTS = {"period": ".+?", "year": r"\d{4}", "yy": r"\d\d", "month": r"\d\d", "day": r"\d\d"}
+# If the period and the number touch, the number has only its width, and the period gets the rest.
+_PARTS = {"period": ".+", "year": r"\d{4}", "yy": r"\d\d", "month": r"\d\d", "day": r"\d\d"}
 
 
 def continues(text: str, earlier: str) -> bool:
@@ -14,22 +16,29 @@ def continues(text: str, earlier: str) -> bool:
         int(new) > int(old) for new, old in changes)
 
 
+def read(text: str, text_format: str) -> tuple[str, int] | None:
+    """Returns the period and the counter of a number, or None if it has another format. Without
+    {period}, the period is the date as far as the text shows it, such as 2026-03."""
+    pattern = ""
+    for fixed, name, width, _ in string.Formatter().parse(text_format):
+        pattern += re.escape(fixed)
+        if name == "number":
+            pattern += rf"(?P<number>\d{{{width or 1},}}?)"
+        elif name:
+            pattern += f"(?P<{name}>{_PARTS[name]})"
+    if not (match := re.fullmatch(pattern, text)):
+        return None
+    parts = match.groupdict()
+    year = "20" + parts["yy"] if "yy" in parts else None
+    date = [parts.get("year", year), parts.get("month"), parts.get("day")]
+    return parts.get("period", "-".join(filter(None, date))), int(parts["number"])
+
+
 def predates(text: str, series: dict[str, Any]) -> bool:
     """Returns true for a number of the old system: it has another format, is below `start`, or is
     older than the first period. `series` is the reply to GET /series/NAME."""
-    names = []
-
-    def pattern_of(piece: re.Match[str]) -> str:
-        if not piece[1]:
-            return re.escape(piece[0])
-        names.append(piece[1])
-        return f"({_PARTS[piece[1]]})" if piece[1] in _PARTS else rf"(\d{{{piece[2] or 1},}})"
-
-    match = re.fullmatch(re.sub(r"\{(\w+)(?::(\d+))?}|\W", pattern_of, series["format"]), text)
-    if not match:
+    if not (place := read(text, series["format"])):
         return True
-    parts = dict(zip(names, match.groups()))
-    year = parts.get("year") or f"20{parts.get('yy')}"
-    period = parts.get("period") or f"{year}-{parts.get('month')}-{parts.get('day')}"
+    period, counter = place
     first = series["periods"][0]["period"] if series["periods"] else None
-    return int(parts["number"]) < int(series["start"]) or period < (first or "")
+    return counter < int(series["start"]) or period < (first or "")
