@@ -26,7 +26,8 @@ class ClientCommands(ProcessTest):
         cluster.wait_equal()
         leader = cluster.leader()
         for node in cluster.nodes.values():
-            status = node.status()
+            status = json.loads(self.assert_exit(0, node.ticketd("status", "-o", "json")).out)
+            self.assertEqual(status.keys(), node.status().keys())
             self.assertEqual((node.id, leader.id), (status["id"], status["leader"]))
             self.assertEqual("leader" if node is leader else "follower", status["role"])
             self.assertRegex(status["cluster_id"], r"\A[0-9a-f]{16}\Z")

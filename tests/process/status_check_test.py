@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """`ticketd status --check` fails if clients cannot connect, and has the status page's warnings."""
 
+import json
 import re
 
 from status_page_test import page
@@ -79,7 +80,7 @@ class Warnings(ProcessTest):
         cluster.add(2, "--durability", "low").join(node)
         wait_until(lambda: any("durability" in each for each in node.status()["warnings"]),
                    "the warning about durability")
-        warnings = node.status()["warnings"]
+        warnings = json.loads(node.ticketd("status", "-o", "json").out)["warnings"]
         self.assertIn("no backup so far: run `ticketd backup FILE`", warnings)
         for words in (["status"], ["status", "--check"]):
             self.assertEqual(warnings, re.findall("(?m)^warning: (.*)", node.ticketd(*words).out))

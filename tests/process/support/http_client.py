@@ -5,8 +5,11 @@ import select
 import socket
 import subprocess
 from collections import namedtuple
+from urllib.parse import urlsplit
 
 from support.pace import SLOWDOWN, wait_until
+
+MAX_REDIRECTS = 4
 
 
 class Response(namedtuple("Response", "status reason headers body")):
@@ -42,15 +45,19 @@ def curl(*arguments, timeout_s=20):
 
 
 def ticket(node):
-    """Takes a ticket with curl, following redirects. Retries while there is no leader."""
-    return wait_until(lambda: _ticket_now(node), f"a ticket from node {node.id}")
+    """Takes a ticket, following redirects. Retries while there is no leader."""
+    return wait_until(lambda: _ticket_now(node.url), f"a ticket from node {node.id}")
 
 
-def _ticket_now(node):
+def _ticket_now(url, redirects=MAX_REDIRECTS):
+    address = urlsplit(url)
     try:
-        response = curl("-L", "--post301", "-d", "", node.url)
-    except NotConnected:
+        with Connection((address.hostname, address.port), timeout_s=20) as connection:
+            response = connection.post()
+    except (NotConnected, NoAnswer):
         return None
+    if "location" in response.headers and redirects > 0:
+        return _ticket_now(response.headers["location"], redirects - 1)
     return int(response.body) if response.status == 200 else None
 
 

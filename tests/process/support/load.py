@@ -8,12 +8,11 @@ from urllib.parse import urlsplit
 
 from support.checker import DONE, REFUSED, UNKNOWN, Operation, violations
 from support.harness import running_nodes
-from support.http_client import Connection, NoAnswer, NotConnected
+from support.http_client import MAX_REDIRECTS, Connection, NoAnswer, NotConnected
 from support.pace import wait_until
 
 # Longer than the request timeout of the nodes.
 CLIENT_TIMEOUT_S = 12
-MAX_REDIRECTS = 4
 
 
 def wait_unless_failed(nodes, condition, what, timeout_s):

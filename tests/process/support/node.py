@@ -14,6 +14,7 @@ import time
 from pathlib import Path
 
 from support import isolation
+from support.http_client import Connection, NoAnswer, NotConnected
 from support.pace import SLOWDOWN
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -163,6 +164,8 @@ class Node:
         self.process = None
         self.paused = False
         self.first_line = 0
+        # Whether the current run answers at `http_endpoint` without TLS and without a token.
+        self._has_open_http = False
         self._readers = []
         self.take_new_ports()
 
@@ -201,8 +204,7 @@ class Node:
 
     def start(self, *options, wait=True):
         """Starts the first node of a new cluster. If `wait`, returns when it leads."""
-        at_once = ["--at-once"] if self.program == TICKETD else []  # 1.3.0 never waits
-        return self._run(["start", "--id", self.id, *at_once, *options], wait and LEADING)
+        return self._run(["start", "--id", self.id, "--at-once", *options], wait and LEADING)
 
     def join(self, contact, *options, wait=True):
         """Lets the node join the cluster of the node `contact`."""
@@ -220,6 +222,8 @@ class Node:
                  for word in self.command_line(*command)}
         if "--access" in words and words.isdisjoint(("--cluster-key", "--peer-cert", "--config")):
             self.security = [*self.security, *shared_key()]
+        self._has_open_http = ("--http-port" in words and
+                               words.isdisjoint(("--access", "--tls-cert", "--config")))
         arguments = self.command_line(*command)
         self.first_line = len(self.log.lines)
         self.process = spawn(arguments, under=self.under, program=self.program,
@@ -310,10 +314,22 @@ class Node:
                        cwd=self.directory.parent, **options)
 
     def status(self):
-        """Returns what `status -o json` prints, or None if the node does not respond."""
+        """Returns the node's status as JSON, or None if the node does not respond. Tests poll this
+        thousands of times, so it starts a process only if HTTP may need credentials."""
         if not self.running or self.paused:
             return None
-        # Tests poll this thousands of times, and the search for leaks takes a third of its time.
+        return self._status_by_http() if self._has_open_http else self._status_by_command()
+
+    def _status_by_http(self):
+        try:
+            with Connection(self.http_endpoint, timeout_s=5) as connection:
+                response = connection.request("GET", "/status")
+        except (NotConnected, NoAnswer):
+            return None
+        return json.loads(response.body) if response.status == 200 else None
+
+    def _status_by_command(self):
+        # With a sanitizer, the search for leaks would take a third of the command's time.
         answer = self.ticketd("status", "-o", "json", env={"LSAN_OPTIONS": "detect_leaks=0"})
         return json.loads(answer.out) if answer.code == 0 else None
 
