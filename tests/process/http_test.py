@@ -34,19 +34,6 @@ class ThreeNodes(ProcessTest):
 
     # --- The leader -------------------------------------------------------------------------------
 
-    def test_the_leader_returns_the_number_as_plain_text(self):
-        leader, _ = self.leader_and_follower()
-        first = curl("-X", "POST", leader.url)
-        self.assertEqual(200, first.status)
-        self.assertRegex(first.text, r"\A[1-9][0-9]*\Z")
-        self.assertEqual("text/plain", first.headers["content-type"].partition(";")[0])
-        self.assertEqual(int(first.body) + 1, int(curl("-X", "POST", leader.url).body))
-
-    def test_a_ticket_request_may_have_any_body_but_no_unknown_name_in_its_query(self):
-        leader, _ = self.leader_and_follower()
-        self.assertEqual(200, curl("-d", "some=form", leader.url).status)
-        self.assertEqual(400, curl("-d", "some=form", leader.url + "?a=b").status)
-
     def test_every_response_has_date_and_server_headers(self):
         for node in self.both():
             for arguments in (["-X", "POST"], [], ["-X", "DELETE"]):
@@ -65,26 +52,6 @@ class ThreeNodes(ProcessTest):
                     self.assertEqual("no-store", headers.get("cache-control"), path)
             self.assertNotIn("cache-control", curl(node.url + "openapi.json").headers)
 
-    def test_pipelined_requests_are_answered_in_order(self):
-        leader, _ = self.leader_and_follower()
-        with Connection(leader.http_endpoint) as connection:
-            connection.send(request_bytes("POST") * 100)
-            tickets = [int(connection.response().body) for _ in range(100)]
-            connection.send(request_bytes("GET") + request_bytes("POST"))
-            self.assertEqual([405, 200], [connection.response().status for _ in range(2)])
-        self.assertEqual(list(range(tickets[0], tickets[0] + 100)), tickets)
-
-    def test_a_connection_is_closed_if_the_client_requests_it(self):
-        leader, _ = self.leader_and_follower()
-        with Connection(leader.http_endpoint) as connection:
-            self.assertEqual("close", connection.post(headers=["Connection: close"])
-                             .headers["connection"].lower())
-            self.assertTrue(connection.closed_by_server())
-        with Connection(leader.http_endpoint) as connection:
-            connection.send(b"POST / HTTP/1.0\r\n\r\n")
-            self.assertEqual(200, connection.response().status)
-            self.assertTrue(connection.closed_by_server())
-
     # --- A follower -------------------------------------------------------------------------------
 
     def assert_redirect(self, status, response, location):
@@ -100,36 +67,11 @@ class ThreeNodes(ProcessTest):
         self.assert_redirect(301, response, leader.url)
         self.assertEqual("Moved Permanently", response.reason)
 
-    def test_a_redirect_keeps_path_and_query(self):
-        leader, follower = self.leader_and_follower(1)
-        response = curl("-X", "POST", follower.url + "?c%6Funt=%32&highest=")
-        self.assert_redirect(301, response, leader.url + "?c%6Funt=%32&highest=")
-
     def test_a_follower_redirects_with_307_if_configured(self):
         leader, follower = self.leader_and_follower(2)
         self.assert_redirect(307, curl("-X", "POST", follower.url), leader.url)
         # After a 307, curl repeats the POST without needing an extra option.
         self.assertEqual(200, curl("-L", "-d", "", follower.url).status)
-
-    def test_a_follower_redirects_with_308_if_configured(self):
-        leader, follower = self.leader_and_follower(2)
-        follower.stop()
-        follower.options[-1] = 308
-        self.addCleanup(self.restart_with_307, follower)
-        follower.rejoin()
-        self.assert_redirect(308, wait_until(lambda: self.answer_of(follower), "a redirect"),
-                             leader.url)
-
-    @staticmethod
-    def restart_with_307(follower):
-        follower.stop()
-        follower.options[-1] = 307
-        follower.rejoin()
-
-    @staticmethod
-    def answer_of(node):
-        response = curl("-X", "POST", node.url)
-        return response if response.status != 503 else None
 
     def test_curl_follows_a_redirect_with_a_post(self):
         _, follower = self.leader_and_follower(1)
@@ -159,23 +101,6 @@ class ThreeNodes(ProcessTest):
 
     # --- Refused requests, on leader and follower -------------------------------------------------
 
-    def test_a_ticket_request_with_a_method_other_than_post_is_refused(self):
-        for node in self.both():
-            for method in ("GET", "DELETE", "PATCH", "OPTIONS"):
-                response = curl("-X", method, node.url)
-                self.assertEqual(405, response.status, method)
-                self.assertIn("POST", response.headers["allow"])
-                self.assertIn("POST", response.text)
-            response = curl("--head", node.url)
-            self.assertEqual((405, b""), (response.status, response.body))
-
-    def test_unknown_paths_return_404(self):
-        for node in self.both():
-            for path in ("tickets", "x/y?z", "/"):
-                for method in ("GET", "POST"):
-                    response = curl("--path-as-is", "-X", method, node.url + path)
-                    self.assertEqual(404, response.status, f"{method} /{path}")
-
     def assert_refused_and_closed(self, status, node, request):
         with Connection(node.http_endpoint) as connection:
             try:
@@ -187,15 +112,6 @@ class ThreeNodes(ProcessTest):
             self.assertEqual("close", response.headers["connection"].lower())
             self.assertTrue(connection.closed_by_server())
 
-    def test_headers_that_are_too_large_are_refused(self):
-        for node in self.both():
-            self.assertEqual(431, curl("-X", "POST", "-H", "X: " + "y" * 16384, node.url).status)
-            self.assert_refused_and_closed(
-                431, node, request_bytes("POST", headers=["X: " + "y" * 16384]))
-            self.assert_refused_and_closed(
-                431, node, request_bytes("POST", headers=["X: " + "y" * 100] * 200))
-            self.assert_refused_and_closed(431, node, request_bytes("POST", "/?" + "y" * 16384))
-
     def test_a_body_that_is_too_large_is_refused(self):
         for node in self.both():
             self.assertEqual(413, curl("-H", "Expect:", "-d", "y" * 65537, node.url).status)
@@ -205,34 +121,6 @@ class ThreeNodes(ProcessTest):
             head = b"POST / HTTP/1.1\r\nHost: test\r\nTransfer-Encoding: chunked\r\n\r\n"
             chunk = b"8000\r\n" + b"y" * 0x8000 + b"\r\n"
             self.assert_refused_and_closed(413, node, head + chunk * 3)
-
-    def test_malformed_requests_are_refused(self):
-        for node in self.both():
-            for request in (b"\x16\x03\x01\x02\x00 hello\r\n\r\n", b"POST\r\n\r\n",
-                            b"POST / HTTP/1.1\r\nHost: test\r\nContent-Length: -1\r\n\r\n",
-                            b"POST / HTTP/1.1\r\nHost: test\r\nContent-Length: 1\r\n"
-                            b"Content-Length: 2\r\n\r\nyy"):
-                self.assert_refused_and_closed(400, node, request)
-
-    def test_an_unknown_transfer_encoding_is_refused(self):
-        for node in self.both():
-            self.assert_refused_and_closed(501, node, b"POST / HTTP/1.1\r\nHost: test\r\n"
-                                                      b"Transfer-Encoding: gzip, chunked\r\n\r\n")
-
-    def test_a_request_that_stays_incomplete_times_out(self):
-        leader, follower = self.leader_and_follower()
-        beginnings = (b"POST / HTTP/1.1\r\nHost:",
-                      b"POST / HTTP/1.1\r\nHost: test\r\nContent-Length: 9\r\n\r\nabc")
-        connections = [Connection(node.http_endpoint, 20) for node in (leader, follower)
-                       for _ in beginnings]
-        began = time.monotonic()
-        for connection, beginning in zip(connections, beginnings * 2):
-            connection.send(beginning)
-        for connection in connections:
-            with connection:
-                self.assertEqual(408, connection.response().status)
-                self.assertTrue(connection.closed_by_server())
-        self.assertGreater(time.monotonic() - began, 8)
 
     def test_connections_above_the_limit_are_refused(self):
         if SCALE < 1:

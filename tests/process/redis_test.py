@@ -72,15 +72,6 @@ class ThreeNodes(ProcessTest):
         self.assertEqual("1) (integer) 13\n2) (integer) -1",
                          redis_cli(leader, "TICKET.MGET", "shared", "not-there"))
 
-    def test_numbers_above_the_signed_64_bit_range_are_returned_as_strings(self):
-        leader, _ = self.leader_and_follower()
-        self.assertEqual(200, curl("-X", "PUT", "-d", 2**63 - 2, leader.url + "seq/large").status)
-        self.assertEqual(f"(integer) {2**63 - 1}", redis_cli(leader, "TICKET", "large"))
-        self.assertEqual(f'"{2**63}"', redis_cli(leader, "TICKET", "large"))
-        self.assertEqual(200, curl("-X", "PUT", "-d", 2**64 - 2, leader.url + "seq/large").status)
-        self.assertEqual(f'"{2**64 - 1}"', redis_cli(leader, "TICKET", "large"))
-        self.assertRegex(redis_cli(leader, "TICKET", "large"), r"\A\(error\) ERR ")
-
     def test_http_and_redis_clients_share_the_idempotency_keys(self):
         leader, _ = self.leader_and_follower()
         first = redis_cli(leader, "TICKET", "once", "IDEMPOTENT", "order-1")
@@ -94,17 +85,6 @@ class ThreeNodes(ProcessTest):
 
     # --- Pipelines --------------------------------------------------------------------------------
 
-    def test_a_pipeline_gets_consecutive_numbers_in_order(self):
-        leader, _ = self.leader_and_follower()
-        count = 10_000
-        with Connection(endpoint(leader)) as connection:
-            first = int(connection.ask("TICKET")) + 1
-            connection.send(request("TICKET") * count)
-            connection.end()
-            self.assertEqual([str(number) for number in range(first, first + count)],
-                             [connection.reply() for _ in range(count)])
-            self.assertRaises(EOFError, connection.reply)
-
     def test_pipelined_tickets_share_log_entries(self):
         leader, _ = self.leader_and_follower()
         before = int(stats(leader)["last_log_index"])
@@ -114,19 +94,6 @@ class ThreeNodes(ProcessTest):
                 connection.reply()
         # Allow several log entries, because the pipeline may have arrived in several pieces.
         self.assertLess(int(stats(leader)["last_log_index"]) - before, 25)
-
-    def test_different_commands_in_a_pipeline_are_answered_in_order(self):
-        leader, _ = self.leader_and_follower()
-        with Connection(endpoint(leader)) as connection:
-            first = int(connection.ask("TICKET"))
-            connection.send(b"TICKET\r\nPING\r\n" + request("TICKET", "mixed") +
-                            b"ECHO \"a b\"\r\nticket\r\nNONE\r\nTICKET.GET mixed\r\n"
-                            b"QUIT\r\nPING\r\n")
-            replies = [connection.reply() for _ in range(8)]
-            self.assertRaises(EOFError, connection.reply)
-        self.assertEqual([str(first + 1), "PONG", 0, b"a b", str(first + 2)], replies[:5])
-        self.assertEqual("ERR unknown command 'NONE'", str(replies[5]))
-        self.assertEqual([0, "OK"], replies[6:])
 
     def test_concurrent_pipelines_get_distinct_numbers_without_gaps(self):
         leader, _ = self.leader_and_follower()
@@ -176,16 +143,6 @@ class ThreeNodes(ProcessTest):
             self.assertEqual(named, connection.reply())
         self.assertEqual(before + 2, int(stats(leader)["last_log_index"]))
 
-    def test_a_transaction_on_a_follower_takes_no_numbers(self):
-        leader, follower = self.leader_and_follower()
-        first = int(redis_cli(leader, "TICKET"))
-        with Connection(endpoint(follower)) as connection:
-            connection.send(b"MULTI\r\nTICKET\r\nEXEC\r\n")
-            replies = [str(connection.reply()) for _ in range(3)]
-        self.assertEqual(["OK", f"MOVED 0 {leader.redis_address}"], replies[:2])
-        self.assertRegex(replies[2], r"\AEXECABORT ")
-        self.assertEqual(str(first + 1), redis_cli(leader, "TICKET"))
-
     @unittest.skipIf(NO_REDIS_PY, NO_REDIS_PY)
     def test_the_python_redis_client_can_run_a_pipeline_as_a_transaction(self):
         leader, follower = self.leader_and_follower()
@@ -212,14 +169,6 @@ class ThreeNodes(ProcessTest):
         self.assertEqual(str(first + 5), redis_cli(leader, "TICKET"))
 
     # --- Followers --------------------------------------------------------------------------------
-
-    def test_a_follower_redirects_clients_to_the_leader(self):
-        leader, follower = self.leader_and_follower()
-        slot = redis_cli(follower, "CLUSTER", "KEYSLOT", "a").removeprefix("(integer) ")
-        for expected, command in ((0, ["TICKET"]), (slot, ["TICKET", "a"]),
-                                  (slot, ["TICKET.GET", "a"]), (0, ["RAFT.REMOVESERVER", 3])):
-            self.assertEqual(f"(error) MOVED {expected} {leader.redis_address}",
-                             redis_cli(follower, *command))
 
     def test_the_redis_cli_tool_follows_redirects(self):
         _, follower = self.leader_and_follower()

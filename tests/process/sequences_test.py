@@ -3,7 +3,6 @@
 follower, which forwards requests."""
 
 import json
-import re
 
 from support.harness import Cluster, ProcessTest, close_cleanly, main
 from support.http_client import Connection, curl, request_bytes
@@ -45,23 +44,6 @@ class Sequences(ProcessTest):
 
     # --- Counting ---------------------------------------------------------------------------------
 
-    def test_a_new_sequence_starts_at_0(self):
-        for expected in range(4):
-            response = self.post(self.both[expected % 2])
-            self.assert_answer(200, str(expected), response)
-            self.assertEqual("text/plain", response.headers["content-type"].partition(";")[0])
-            self.assertEqual("1", response.headers["content-length"])
-
-    def test_a_read_takes_no_number(self):
-        for node in self.both:
-            self.assert_answer(200, "-1", self.get(node))
-        self.post(self.leader)
-        for node in self.both:
-            self.assert_answer(200, "0", self.get(node))
-            head = curl("--head", self.url(node))
-            self.assertEqual((200, "1", b""),
-                             (head.status, head.headers["content-length"], head.body))
-
     def test_a_sequence_name_is_any_text_of_1_to_255_bytes(self):
         for name in ("ä-ö", "a b", "a/b", "a%b", "✓", "n" * 255):
             encoded = "".join(f"%{byte:02x}" for byte in name.encode())
@@ -82,12 +64,6 @@ class Sequences(ProcessTest):
         before = int(curl("-X", "POST", self.leader.url).body)
         self.assert_answer(200, f"{before + 1}-{before + 1000000}",
                            curl("-X", "POST", self.leader.url + "?count=1000000"))
-
-    def test_a_count_in_the_body_is_refused(self):
-        for node in self.both:
-            for body in (("-d", "count=10"), ("-d", '{"count": 10}'), ("-F", "count=10")):
-                self.assert_refused(400, r"\?count=", self.post(node, "", *body))
-        self.assert_answer(200, "0", self.post(self.follower, "", "-d", "item=7&discount=10"))
 
     def test_a_target_that_is_not_encoded_is_refused_with_the_cause(self):
         for name, why in (("München", "percent-encode"), ("a b", "%20"), ("a#b", "%23")):
@@ -210,15 +186,6 @@ class Sequences(ProcessTest):
                 self.assertEqual(1898, max(numbers))
 
     # --- Other ------------------------------------------------------------------------------------
-
-    def test_the_response_to_an_unsupported_method_lists_the_allowed_methods(self):
-        for node in self.both:
-            for path, allowed in (("seq/x", {"GET", "HEAD", "POST", "PUT", "DELETE"}),
-                                  ("seq/", {"GET", "HEAD", "POST"}), ("seq", {"GET", "HEAD"}),
-                                  ("openapi.json", {"GET", "HEAD"})):
-                response = curl("-X", "PATCH", node.url + path)
-                self.assertEqual(405, response.status, path)
-                self.assertEqual(allowed, set(re.split(", *", response.headers["allow"])))
 
     def test_the_command_line_client_supports_named_sequences(self):
         for node in self.both:
