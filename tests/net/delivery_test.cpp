@@ -224,6 +224,7 @@ TEST_CASE("a peer counts as disconnected when no connection in either direction 
 
   BareSocket control = dial(Lane::kControl);
   control.close();
+  REQUIRE(run_until(loop, [&] { return !a.answers_lost.empty(); }));
   run_for(loop, moment);
   CHECK(a.disconnected.empty());  // the outgoing connection is still open
   CHECK(a.answers_lost == std::vector{id});

@@ -4,6 +4,7 @@ with ZooKeeper's reply there. Each function gets the Transcript of zookeeper_tra
 
 import functools
 import re
+import socket
 import time
 
 from support.figures import report
@@ -146,7 +147,7 @@ def modes(transcript):
     ask("below one with a ttl", Op.CREATE("/wire/m/t/x"))
     ask_other("watch the ephemeral", Op.EXISTS("/wire/m/e", watch=True))
     ask("close its session", Op.CLOSE())
-    time.sleep(0.2)
+    other.socket.recv(1, socket.MSG_PEEK)  # waits for the event, but leaves it unread
     ask_other("the event and the parent", Op.EXISTS("/wire/m"))
     close_sessions(other)
 
