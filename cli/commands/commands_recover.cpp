@@ -1,8 +1,6 @@
 // recover: creates a new cluster from the data of a single surviving node.
-#include <chrono>
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "base/text/escaped.h"
@@ -11,11 +9,10 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/newer_data.h"
 #include "cli/commands/recovery_preview.h"
+#include "cli/commands/second_cluster.h"
 #include "cli/console.h"
 #include "cli/rpc/membership.h"
-#include "cli/rpc/rpc_client.h"
 #include "cli/series/recovery_advice.h"
-#include "net/client.h"
 #include "replica/members/lineage.h"
 #include "replica/recovery.h"
 #include "replica/services.h"
@@ -32,10 +29,6 @@
 namespace ticketd::cli {
 namespace {
 
-/// Time limit for checking whether the other members are still running as a cluster.
-constexpr std::chrono::seconds kSearchTime{2};
-/// Time limit for a second check, if a member knows a leader. That may be behind a slow link.
-constexpr std::chrono::seconds kLongSearchTime{10};
 constexpr const char* kBackUpTheJump =
     "Make a new backup as soon as the node runs. Earlier backups do not know of this\n"
     "jump, so restoring one of them could repeat numbers.\n";
@@ -50,57 +43,10 @@ std::string others(const replica::RecoveryPlan& plan) {
   return text.empty() ? "none" : text;
 }
 
-Addresses other_members(const replica::RecoveryPlan& plan) {
-  Addresses addresses;
-  for (const raft::Member& member : plan.members.members()) {
-    if (member.id.node != plan.before.node) addresses.push_back(member.addresses.peer);
-  }
-  return addresses;
-}
-
-/// Fails if the members at these addresses may still have a majority, because then the old and the
-/// new cluster would issue the same numbers.
-Status check_no_leader(const replica::RecoveryPlan& plan, const Addresses& addresses,
-                       const net::Security& security, std::chrono::seconds time) {
-  if (addresses.empty()) return {};
-  net::Client client(time, security);
-  client.expect_cluster(plan.before.cluster_id);
-  const Result<net::Reply> reply = client.call_leader(addresses, net::MembersCall{});
-  if (reply && std::holds_alternative<net::MembersReply>(*reply)) {
-    return Error{
-        "the running members still have a leader, so recovering would create a second cluster that "
-        "issues the same numbers. Start this node normally instead, and it will rejoin. But never "
-        "start a copy of a node that is running"};
-  }
-  const bool is_refused = reply ? is_forbidden(reply) : client.was_barred();
-  if (is_refused) {
-    return Error{
-        "cannot tell whether the old cluster is still running, because a member denies access: " +
-        expect<net::MembersReply>(reply).error().message};
-  }
-  return {};
-}
-
-/// Reads the numbers of the members that still run. Fails if one of them belongs to a working
-/// cluster with the same data, which is the result of an earlier recovery or restore.
+/// Adds the numbers of the members that still run. Fails if one of them is in a working cluster.
 Status ask_members(replica::RecoveryPlan& plan, NewerData& newer, const net::Security& security) {
   for (const OldAddress& place : probe_old_addresses(plan, security)) {
-    const net::StatusReply* status = place.status();
-    if (status != nullptr && status->leader && status->cluster_id != plan.before.cluster_id &&
-        replica::have_same_origin(status->cluster_id, plan.before.cluster_id)) {
-      const std::string at = escaped(place.address);
-      return Error{formatted(
-          "{} at {} belongs to another cluster with the same data, which has a leader. Both "
-          "clusters would issue the same numbers, so compare them. If your applications have moved "
-          "to that cluster, run `ticketd drop` on this directory, and let this node join it. If it "
-          "is an older cluster or a rehearsal, stop it first",
-          node_name(status->self.node), at)};
-    }
-    // The node's own address counts too, because this directory may be a copy.
-    if (status != nullptr && status->leader && status->cluster_id == plan.before.cluster_id) {
-      const Status alone = check_no_leader(plan, {place.address}, security, kLongSearchTime);
-      if (!alone) return alone;
-    }
+    if (Status alone = check_no_cluster_at(place, plan, security); !alone) return alone;
     newer.read_member(place, security);
   }
   return newer.add_to(plan);
@@ -176,7 +122,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, std::uint
       node_summary(*plan, command.directory) + include_fence(*plan, command.directory.path);
   Status possible = set_floors(*plan, floors);
   if (possible) possible = newer.add_to(*plan);
-  if (possible) possible = check_no_leader(*plan, other_members(*plan), security, kSearchTime);
+  if (possible) possible = check_others_have_no_leader(*plan, security);
   if (possible) possible = ask_members(*plan, newer, security);
   if (!possible) return fail_unchanged(possible.error());
   const auto describe = [&] { return data + described(*plan, newer); };
