@@ -139,8 +139,8 @@ bool Exchange::timed_out() const {
 
 Status Exchange::send(const Call& call, Clock::time_point deadline) {
   if (std::ranges::count(pending_, call, &Pending::call) > 0) return {};
-  pending_.push_back({++last_id_, call, refusal_if_too_new(call, version_, name_)});
-  return pending_.back().reply ? Status() : write_frame(Request{last_id_, call}, deadline);
+  pending_.push_back({++last_id_, call, std::nullopt});
+  return write_frame(Request{last_id_, call}, deadline);
 }
 
 Result<Reply> Exchange::request(const Call& call, Clock::time_point deadline) {
@@ -213,7 +213,7 @@ Result<Frame> Exchange::say(const Frame& frame, Clock::time_point deadline) {
 
 Status Exchange::write_frame(const Frame& frame, Clock::time_point deadline) {
   std::string bytes;
-  encode(frame, bytes, version_);
+  encode(frame, bytes);
   if (channel_) {
     const std::string plain = std::exchange(bytes, {});
     channel_->seal(plain, bytes);

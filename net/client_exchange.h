@@ -12,7 +12,6 @@
 #include "net/clock.h"
 #include "net/security.h"
 #include "net/wire/frame_decoder.h"
-#include "net/wire/protocol_version.h"
 
 namespace ticketd::net {
 
@@ -20,13 +19,8 @@ namespace ticketd::net {
 /// then make any number of requests. Discard the object after an error. Not thread-safe.
 class Exchange {
  public:
-  Exchange(std::string name, const Security& security, bool speaks_tls,
-           std::uint8_t version = kProtocolVersion)
-      : name_(std::move(name)),
-        security_(security),
-        speaks_tls_(speaks_tls),
-        version_(version),
-        socket_(loop_) {}
+  Exchange(std::string name, const Security& security, bool speaks_tls)
+      : name_(std::move(name)), security_(security), speaks_tls_(speaks_tls), socket_(loop_) {}
 
   asio::error_code reach(const asio::ip::tcp::endpoint& endpoint, Clock::time_point deadline);
 
@@ -64,7 +58,7 @@ class Exchange {
   /// Unset if no node has answered the handshake.
   const std::optional<Welcome>& welcome() const { return welcome_; }
 
-  /// Sends the call, unless an equal one is pending. Refuses a call that the node cannot know.
+  /// Sends the call, unless an equal one is pending.
   Status send(const Call& call, Clock::time_point deadline);
 
   /// Calls send(), and waits for the reply. A backup may take any time on a thin link, so its
@@ -105,7 +99,6 @@ class Exchange {
   const std::string name_;
   const Security security_;
   const bool speaks_tls_;
-  const std::uint8_t version_;
   asio::io_context loop_;
   asio::ip::tcp::socket socket_;
   /// Null for plain text.

@@ -144,10 +144,9 @@ void Connection::take_frames(std::size_t received_bytes) {
       const std::string& reason = next.error().message;
       warnings_->warn(reason.substr(0, reason.find(':')),
                       formatted("closed the connection with {}: {}", remote_, reason));
-      if (!decoder_.is_peer_outdated()) return fail(reason);
-      encode(Refused{Refused::Reason::kWrongMember, 0, {}, reason}, gathering_,
-             kFirstProtocolVersion);
-      return finish(Clock::now() + kGoodbye);
+      // An older version gets no refusal either. 2.0.0 tries version 9 after a dropped handshake,
+      // and its commands return to version 10 only if the listener hangs up.
+      return fail(reason);
     }
     if (!*next) {
       // An incomplete TLS record leaves nothing in the decoder.

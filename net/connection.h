@@ -72,19 +72,12 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// Also sets TCP_USER_TIMEOUT.
   void set_stall_limit(Clock::duration limit);
 
-  /// Sets the protocol version in which send() encodes messages. The default is the previous one,
-  /// so that both releases can read a refusal that comes before their first frame.
-  void speak(std::uint8_t version) { version_ = version; }
-  /// Makes send() use the protocol version of the peer's last frame.
-  void speak_as_heard() { speak(decoder_.version()); }
-  std::uint8_t version() const { return version_; }
-
   /// Queues a message of any type in net/wire/codec.h. Returns false, and queues nothing, if the queue
   /// would exceed `queue_max` bytes.
   template <class Message>
   bool send(const Message& message, std::size_t queue_max) {
     const std::size_t before = gathering_.size();
-    encode(message, gathering_, version_);
+    encode(message, gathering_);
     if (unsent() > queue_max) {
       gathering_.resize(before);
       return false;
@@ -154,7 +147,6 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::shared_ptr<Warnings> warnings_;
   FrameDecoder decoder_;
   std::size_t read_bytes_;
-  std::uint8_t version_ = kPreviousProtocolVersion;
   Clock::time_point last_heard_;
 
   std::string gathering_;

@@ -1,7 +1,6 @@
 #include "net/exchange.h"
 
 #include <algorithm>
-#include <array>
 #include <asio/ip/tcp.hpp>
 #include <memory>
 #include <optional>
@@ -20,12 +19,8 @@ namespace {
 
 /// Maximum number of addresses to probe for one name.
 constexpr std::size_t kProbesMax = 16;
-/// The versions of the connections for one handshake. The last release hangs up on the newest
-/// version, but so does a proxy that drops a connection. So each version gets a second chance.
-constexpr std::array kVersionsToTry{kProtocolVersion, kPreviousProtocolVersion, kProtocolVersion,
-                                    kPreviousProtocolVersion};
-/// The error if a node of this release has answered only in the previous version.
-constexpr const char* kDropped = "connections were dropped during the handshake";
+/// Maximum number of connections for one handshake, because a proxy may drop some.
+constexpr int kHellosMax = 4;
 
 /// Advice for the user after a failed TLS handshake.
 const char* advice(const Security& security) {
@@ -49,9 +44,8 @@ Error handshake_timed_out(const std::string& name) {
 Status open(std::optional<Exchange>& exchange, const std::string& name,
             const asio::ip::tcp::endpoint& endpoint, std::optional<std::uint64_t> cluster_id,
             Patience patience, const Security& security, bool speaks_tls) {
-  Status status;
-  for (const std::uint8_t version : kVersionsToTry) {
-    exchange.emplace(name, security, speaks_tls, version);
+  for (int hello = 1;; ++hello) {
+    exchange.emplace(name, security, speaks_tls);
     if (Status connected = exchange->connect(endpoint, patience.next()); !connected) {
       return connected;
     }
@@ -60,15 +54,10 @@ Status open(std::optional<Exchange>& exchange, const std::string& name,
       return Error{formatted("no TLS with the node at {}: {}{}", name, secured.error().message,
                              exchange->is_refused() ? "" : advice(security))};
     }
-    status = exchange->handshake(cluster_id, patience.next());
+    Status status = exchange->handshake(cluster_id, patience.next());
     if (exchange->timed_out()) return handshake_timed_out(name);
-    if (status && version < kProtocolVersion && is_from_this_release(*exchange->welcome())) {
-      status = Error{formatted("no handshake from the node at {}: {}", name, kDropped)};
-    } else if (!exchange->hung_up() || exchange->is_refused()) {
-      break;
-    }
+    if (!exchange->hung_up() || exchange->is_refused() || hello == kHellosMax) return status;
   }
-  return status;
 }
 
 /// Connects and completes the handshake. A caller with a token falls back to plain text if the node
@@ -102,21 +91,15 @@ Outcome request(std::shared_ptr<Exchange> connection, const Call& call,
 
 Result<Probed> probe_at(const std::string& name, const asio::ip::tcp::endpoint& endpoint,
                         Patience patience, const Security& security, const Probe& message) {
-  Result<Probed> probed = Error{kDropped};
-  for (const std::uint8_t version : kVersionsToTry) {
-    Exchange exchange(name, security, security.dials_tls(), version);
+  for (int hello = 1;; ++hello) {
+    Exchange exchange(name, security, security.dials_tls());
     if (const asio::error_code error = exchange.reach(endpoint, patience.next())) {
       return Error{error.message()};
     }
     if (Status secured = exchange.secure(patience.next()); !secured) return secured.error();
-    probed = exchange.probe(message, patience.next());
-    if (probed && version < kProtocolVersion && is_from_this_release(*probed)) {
-      probed = Error{kDropped};
-    } else if (!exchange.hung_up() || exchange.is_refused()) {
-      break;
-    }
+    Result<Probed> probed = exchange.probe(message, patience.next());
+    if (!exchange.hung_up() || exchange.is_refused() || hello == kHellosMax) return probed;
   }
-  return probed;
 }
 
 }  // namespace

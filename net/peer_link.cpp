@@ -143,17 +143,12 @@ void PeerLink::resolved(Result<Endpoints> found) {
 }
 
 void PeerLink::connect_next() {
-  ++next_;
-  connect(kProtocolVersion);
-}
-
-void PeerLink::connect(std::uint8_t version) {
+  const tcp::endpoint endpoint = endpoints_[next_++];
   state_ = State::kConnecting;
   deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
   socket_.emplace(core_->loop());
   socket_->async_connect(
-      endpoints_[next_ - 1],
-      [self = shared_from_this(), attempt = ++attempt_, version](const asio::error_code& error) {
+      endpoint, [self = shared_from_this(), attempt = ++attempt_](const asio::error_code& error) {
         if (self->state_ != State::kConnecting || self->attempt_ != attempt) {
           return;
         }
@@ -164,11 +159,11 @@ void PeerLink::connect(std::uint8_t version) {
           }
           return self->attempt_failed(error.message());
         }
-        self->connected(version);
+        self->connected();
       });
 }
 
-void PeerLink::connected(std::uint8_t version) {
+void PeerLink::connected() {
   asio::error_code error;
   if (socket_->local_endpoint(error) == socket_->remote_endpoint(error)) {
     // The socket has connected to itself. TCP allows this if nothing listens on a local port and
@@ -178,7 +173,6 @@ void PeerLink::connected(std::uint8_t version) {
   connection_ =
       std::make_shared<Connection>(std::move(*socket_), core_->ready_set(), Expected::kHelloAnswer,
                                    core_->stall_limit(peer_.id), core_->warnings());
-  connection_->speak(version);
   socket_.reset();
   state_ = State::kHandshake;
   deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
@@ -305,13 +299,10 @@ void PeerLink::on_frame(Frame frame) {
 }
 
 void PeerLink::on_broken(const std::string& reason) {
-  // An earlier release closes the connection when it reads our Hello.
-  const bool has_hung_up = state_ == State::kHandshake && !connection_->is_in_tls_handshake();
-  const std::uint8_t version = connection_->version();
+  // An older release closes the connection when it reads our Hello, so it has never welcomed us.
+  const bool may_be_older = ready_at_ == Clock::time_point() && !connection_->is_in_tls_handshake();
   let_go();
-  if (has_hung_up && version == kProtocolVersion) return connect(kPreviousProtocolVersion);
   if (state_ != State::kReady) {
-    const bool may_be_older = has_hung_up && ready_at_ == Clock::time_point();
     return attempt_failed(reason + (may_be_older ? " (" + std::string(kUpgradeAdvice) + ")" : ""));
   }
   tell(reason, formatted("lost the connection to {}: {}", name(), reason));

@@ -116,7 +116,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
       return connection_->send(message, queue_max);
     }
     const std::size_t before = backlog_.size();
-    encode(message, backlog_, kPreviousProtocolVersion);
+    encode(message, backlog_);
     if (backlog_.size() > queue_max) {
       backlog_.resize(before);
       return false;
@@ -140,8 +140,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   void resolved(Result<Endpoints> found);
   void resolved_late(Result<Endpoints> found);
   void connect_next();
-  void connect(std::uint8_t version);
-  void connected(std::uint8_t version);
+  void connected();
   void welcomed(const Welcome& welcome);
   void refused(const Refused& refused);
   void answered(Response response);
@@ -188,7 +187,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   /// The Hello that was sent in this attempt.
   Hello hello_;
 
-  /// Raft messages to send once the link is ready, in the version that both releases read.
+  /// Raft messages to send once the link is ready.
   std::string backlog_;
   std::shared_ptr<Connection> connection_;
   /// Number of bytes sent on earlier connections.

@@ -74,9 +74,6 @@ void PeerLink::send_call(Call call, Clock::time_point deadline, PendingCalls::Do
   if (state_ != State::kReady || pending_.size() >= kPendingCallsMax || !check(call)) {
     return not_sent(std::move(done));
   }
-  if (auto refusal = refusal_if_too_new(call, connection_->version(), peer_.address)) {
-    return core_->later([done = std::move(done), reply = *std::move(refusal)] { done(reply); });
-  }
   const std::uint64_t id = pending_.add(deadline, std::move(done));
   last_sent_ = Clock::now();
   if (!connection_->send(Request{id, std::move(call)}, core_->options().max_queue_bytes)) {

@@ -48,18 +48,10 @@ Session::Session(std::shared_ptr<TransportCore> core, asio::ip::tcp::socket sock
 void Session::on_frame(Frame frame) {
   if (core_->is_open()) {
     if (stage_ == Stage::kSilent) {
-      connection_->speak_as_heard();
-      const auto* hello = std::get_if<Hello>(&frame);
-      if (hello != nullptr && is_from_this_release(*hello) &&
-          connection_->version() < kProtocolVersion) {
-        // A lost connection has made the dialer take this node for the last release. Its next
-        // attempt begins with the newest version.
-        connection_->close();
-        return on_broken("the member has stepped down to an older protocol version by mistake");
-      }
       const Status allowed = core_->security().check_first_frame(connection_->channel(), frame);
       const auto* probe = std::get_if<Probe>(&frame);
-      if (!allowed && (hello != nullptr || (probe != nullptr && probe->prober))) {
+      const bool is_hello = std::holds_alternative<Hello>(frame);
+      if (!allowed && (is_hello || (probe != nullptr && probe->prober))) {
         core_->note_mismatch(machine_ + " (" + allowed.error().message + ")");
       }
       if (!allowed) return refuse_unauthenticated(allowed.error().message, allowed.error().message);
@@ -198,7 +190,6 @@ void Session::take(Probe probe) {
   }
   if (probe.prober && !core_->knows_itself()) core_->options().on_early_probe(*probe.prober);
   if (std::optional<Probed> answer = core_->probed(probe)) {
-    if (connection_->version() < kProtocolVersion) mark_as_this_release(*answer);
     connection_->send(*answer, kUnreadBytesMax);
   }
   connection_->finish(Clock::now() + Connection::kGoodbye);

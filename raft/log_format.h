@@ -19,13 +19,9 @@ inline constexpr LogFormat kDeferringSince = 6;
 inline constexpr LogFormat kSegmentsSince = 7;
 /// The format of the last release. A leader on older data activates it before it writes anything
 /// else. Old entries are still applied by their own rules.
-inline constexpr LogFormat kOldestWrittenLogFormat = 10;
-/// An idempotency key of a sequence belongs to its user.
-inline constexpr LogFormat kUsersOfKeysSince = 11;
+inline constexpr LogFormat kOldestWrittenLogFormat = 11;
 /// A recovery raises the tree's zxids to the clock.
 inline constexpr LogFormat kZxidsFromClockSince = 11;
-/// A large session of the tree ends in small steps.
-inline constexpr LogFormat kSmallStepsSince = 11;
 inline constexpr LogFormat kNewestLogFormat = 11;
 
 }  // namespace ticketd::raft

@@ -63,7 +63,7 @@ bool has_stopped_for(const KeepPlan& kept, const net::StatusReply& leader) {
   };
   const auto has_stopped = [&](const net::FenceReport& report) {
     return report.stored_stop == Stop::kEverything &&
-           (!report.mark || std::ranges::any_of(report.others, has_seen_keep));
+           std::ranges::any_of(report.others, has_seen_keep);
   };
   const auto voters =
       std::ranges::count_if(leader.members, [](const auto& view) { return view.member.voter; });
@@ -89,7 +89,7 @@ bool is_still_met(const KeepPlan& plan, const OtherSide& other) {
 /// Returns why the cluster of this leader will not stop for the kept one, or an empty string.
 std::string why_unstoppable(const KeepPlan& kept, const net::StatusReply& leader) {
   const net::FenceReport report = own_fence(leader);
-  if (!report.mark) return report.stop() == Stop::kEverything ? "" : "it runs ticketd 1.3.0";
+  if (!report.mark) return "its leader has not reported its fence";
   const bool has_noticed =
       std::ranges::count(report.others, kept.status.cluster_id, &OtherCluster::id) > 0;
   return has_noticed ? "" : "it does not notice this cluster";
@@ -140,7 +140,7 @@ Result<KeepPlan> Keep::look_again(const KeepPlan& agreed) {
   Result<KeepPlan> plan = look();
   if (!plan) return plan;
   if (plan->others.empty()) return Error{"this cluster is no longer fenced"};
-  if (!plan->report.mark) return Error{"the leader runs ticketd 1.3.0: upgrade that node"};
+  if (!plan->report.mark) return Error{"the leader has not reported its fence: try again"};
   for (OtherSide& other : plan->others) {
     const auto before = std::ranges::find(agreed.others, other.known.id,
                                           [](const OtherSide& each) { return each.known.id; });

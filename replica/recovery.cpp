@@ -115,7 +115,7 @@ std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop
   }
   std::ranges::move(commands_to_await(plan), std::back_inserter(commands));
   for (fence::Acceptance& other : others) {
-    // The zero mark would also accept whatever a cluster of release 1.3.0 does later.
+    // For members of 2.0.0, the zero mark also accepts whatever a cluster of 1.3.0 does later.
     other.mark.index = std::max(other.mark.index, raft::Index(1));
   }
   fence::Decisions decisions{.accepted = plan.accepted};
@@ -291,7 +291,7 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
     const raft::Index index = plan.last_index + 1 + founding.entries.size();
     founding.entries.push_back({index, term, type, raft::Payload(std::move(payload))});
   };
-  const raft::LogFormat format = std::max(plan.members.log_format(), fence::kDecisionsSince);
+  const raft::LogFormat format = std::max(plan.members.log_format(), raft::kOldestWrittenLogFormat);
   append(raft::EntryType::kConfiguration, raft::Configuration({std::move(self)}, format).encode());
   for (std::string& command :
        recovery_commands(plan, fence::Stop::kEverything, {{plan.before.cluster_id, plan.mark}})) {

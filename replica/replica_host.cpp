@@ -326,8 +326,8 @@ void Replica::commit_for_keep(const std::string& command, const net::Responder& 
   if (const auto decoded = machines_.decode(command); !decoded) {
     return respond(error(Reason::kRefused, decoded.error().message));
   }
-  if (auto refusal = upgrades_.activate_for_majority(fence::kDecisionsSince)) {
-    return respond(*refusal);
+  if (std::string old = upgrades_.why_unwritable(); !old.empty()) {
+    return respond(error(Reason::kBusy, std::move(old)));
   }
   if (waits_.refuse(respond)) return;
   const auto proposed = node_.propose(now(), command);

@@ -52,19 +52,6 @@ Stop stop_for(const std::vector<OtherCluster>& others) {
   return stop;
 }
 
-OldVerdicts OldVerdicts::of(const std::vector<OtherCluster>& others) {
-  OldVerdicts verdicts;
-  for (const OtherCluster& other : others) {
-    if (other.stop() != Stop::kNothing) {
-      verdicts.replacement = other.address;
-      verdicts.replacement_id = other.id;
-    } else if (other.accepted && other.accepted->mark.is_zero()) {
-      verdicts.prevailed_over.push_back(other.id);
-    }
-  }
-  return verdicts;
-}
-
 std::vector<OtherCluster> OldVerdicts::as_marks() const {
   std::vector<OtherCluster> others;
   if (!replacement.empty()) others.push_back({replacement_id, replacement, Mark{}});

@@ -94,15 +94,14 @@ struct OtherCluster {
 
 Stop stop_for(const std::vector<OtherCluster>& others);
 
-/// The verdicts of releases 1.2 and 1.3, in the file `fence` and in protocol 9. A replacement is
-/// seen at the zero mark, and a copy over which the cluster has prevailed is accepted at that mark.
+/// The verdicts of releases 1.2 and 1.3, in the file `fence`. A replacement is seen at the zero
+/// mark, and a copy over which the cluster has prevailed is accepted at that mark.
 struct OldVerdicts {
   /// A peer address of the cluster that has replaced this one. Empty unless the node is fenced.
   std::string replacement{};
   std::uint64_t replacement_id = 0;
   std::vector<std::uint64_t> prevailed_over{};
 
-  static OldVerdicts of(const std::vector<OtherCluster>& others);
   std::vector<OtherCluster> as_marks() const;
 };
 

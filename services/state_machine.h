@@ -69,7 +69,7 @@ struct Resumed {
   /// Milliseconds since 1970.
   std::uint64_t wall_clock_ms = 0;
   /// The log format of the data. The commands are always written in the newest one.
-  raft::LogFormat log_format = raft::kOldestWrittenLogFormat;
+  raft::LogFormat log_format = raft::kNewestLogFormat;
 };
 
 /// Applies the log entries of one service. Has no state, so it is thread-safe.

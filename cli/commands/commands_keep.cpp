@@ -1,5 +1,4 @@
 // keep: lets a fenced cluster go on, and stops the other one.
-#include <algorithm>
 #include <map>
 #include <string>
 
@@ -83,30 +82,6 @@ class PeerPortAccess final : public replica::KeepAccess {
   std::map<std::uint64_t, PeerRpcClient> committers_;
 };
 
-bool is_upgraded_voter(const net::MemberView& view) {
-  return view.member.voter && view.status && view.status->newest_format >= fence::kDecisionsSince;
-}
-
-Status check_upgraded(const net::StatusReply& leader) {
-  const auto voters =
-      std::ranges::count_if(leader.members, [](const auto& view) { return view.member.voter; });
-  if (leader.log_format >= fence::kDecisionsSince ||
-      std::ranges::count_if(leader.members, is_upgraded_voter) > voters / 2) {
-    return {};
-  }
-  return Error{"keep needs a majority of the voters to run this release: upgrade them first"};
-}
-
-/// Only a leader of this release can commit the entries. Requires that check_upgraded() succeeds.
-Status lead_with_this_release(RpcClient& rpc, const Addresses& contacts,
-                              const net::StatusReply& leader) {
-  if (replica::own_fence(leader).mark) return {};
-  rpc.renew();
-  const raft::Member& successor = std::ranges::find_if(leader.members, is_upgraded_voter)->member;
-  const auto led = transfer_leadership(rpc, contacts, successor);
-  return led ? Status() : led.error();
-}
-
 std::string next_steps(const replica::KeepPlan& done, const SuggestedCommands& commands) {
   std::string text;
   for (const replica::OtherSide& other : done.others) {
@@ -149,16 +124,10 @@ int keep(const KeepCommand& command, PeerRpcClient& rpc) {
   replica::Keep steps(access, {node->cluster_id, *contacts}, {command.has_forward, adjust});
   const Result<replica::KeepPlan> plan = steps.preview();
   if (!plan) return fail_unchanged(plan.error());
-  if (Status upgraded = check_upgraded(plan->status); !upgraded) {
-    return fail_unchanged(upgraded.error());
-  }
   print_note(keep_preview(*plan, command));
   const Status agreed =
       ask_to_go_ahead(command.yes, command.target.directory.commands.confirmation());
   if (!agreed) return fail(agreed.error());
-  if (Status led = lead_with_this_release(rpc, *contacts, plan->status); !led) {
-    return fail_unchanged(led.error());
-  }
   const Result<replica::KeepPlan> done = steps.carry_out(*plan);
   if (!done) return fail(done.error());
   print_note(next_steps(*done, command.target.directory.commands));

@@ -9,7 +9,6 @@
 #include "cli/lists/number_list.h"
 #include "cli/rpc/local_node.h"
 #include "server/run.h"
-#include "services/ticket/answers.h"
 
 namespace ticketd::cli {
 namespace {
@@ -59,11 +58,6 @@ int next(const NextCommand& command, RpcClient& rpc) {
                       "tickets are not taken twice"});
   }
   if (!taken) return fail(taken.error());
-  // A leader of 1.3.0 ignores `highest` if it still holds an old log format.
-  if (command.highest && taken->first <= *command.highest && !taken->replayed) {
-    return fail(
-        Error{ticket::behind_text(taken->first) + ticket::empty_table_advice(*command.highest)});
-  }
   std::string text = std::to_string(taken->first);
   if (command.count > 1) {
     text += "-" + std::to_string(taken->first + taken->count - 1);

@@ -7,9 +7,7 @@
 #include "base/text/format.h"
 #include "cli/commands/recovery_preview.h"
 #include "cli/lists/lines/notes.h"
-#include "cli/rpc/membership.h"
 #include "replica/members/fence_text.h"
-#include "services/fence/state_machine.h"
 #include "services/series/encoding.h"
 
 namespace ticketd::cli {
@@ -139,17 +137,6 @@ std::string other_holders(const KeepPlan& plan) {
          "for the longest time to live or session timeout.\n";
 }
 
-std::string format_note(const net::StatusReply& status) {
-  if (status.log_format >= fence::kDecisionsSince) return "";
-  std::string text = formatted("Log format {} becomes active, which ticketd 1.3.0 cannot read.\n",
-                               fence::kDecisionsSince);
-  for (const net::MemberView& view : status.members) {
-    if (!view.status || view.status->newest_format >= fence::kDecisionsSince) continue;
-    text += formatted("Upgrade {} afterwards.\n", node_name(view.member.id.node));
-  }
-  return text;
-}
-
 }  // namespace
 
 std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
@@ -160,11 +147,9 @@ std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
     if (plan.own.uses_tree) text += "ZooKeeper sessions end.\n";
     text += other_holders(plan);
   }
-  return formatted(
-      "{}Series are paused until you resume them, with lists that include the other cluster's "
-      "documents.\n"
-      "{}",
-      text, format_note(plan.status));
+  return text +
+         "Series are paused until you resume them, with lists that include the other cluster's "
+         "documents.\n";
 }
 
 }  // namespace ticketd::cli

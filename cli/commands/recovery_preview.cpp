@@ -21,6 +21,12 @@ constexpr const char* kFloorAdvice =
     "add --floor LIST. Each line of that file has a name, a tab, and\n"
     "a number that the sequence has not passed. Count the ranges that clients have cached.";
 
+/// A cluster with an earlier log format may have members that lack today's peer protocol.
+constexpr raft::LogFormat kOnlyCurrentPeersSince = 11;
+constexpr const char* kOldNodesWarning =
+    "Nodes of ticketd 1.3.0 or earlier cannot notice the new cluster, and would issue the same\n"
+    "numbers. Keep them stopped until you have wiped or upgraded them.\n";
+
 constexpr const char* kOldHoldersAdvice =
     "Lock holders of the old cluster may still be working. Unless your resources check fencing\n"
     "numbers, stop those programs before you start this node. Or stop all old nodes, and wait for\n"
@@ -120,9 +126,7 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
         "Correct the clock first, or the fencing numbers of locks may repeat.\n",
         clock_behind(plan));
   }
-  if (plan.members.log_format() < raft::kOldestWrittenLogFormat) {
-    text += "Nodes of ticketd 1.2.0 or earlier cannot notice the new cluster. Keep them stopped.\n";
-  }
+  if (plan.members.log_format() < kOnlyCurrentPeersSince) text += kOldNodesWarning;
   if (plan.uses_locks) {
     text +=
         "Locks, even those first used after this data, continue with higher fencing numbers if "

@@ -67,17 +67,6 @@ class Archive {
     }
   }
 
-  /// A field that only kPreviousProtocolVersion has. Writes `value`, and discards what it reads.
-  template <class T>
-  void dropped(const char* name, T value) {
-    if (since(kProtocolVersion)) return;
-    if constexpr (std::is_same_v<T, std::string>) {
-      static_cast<Self&>(*this).prose(name, value);
-    } else {
-      (*this)(name, value);
-    }
-  }
-
   template <class M>
   void message(const char*, M& m) {
     fields(static_cast<Self&>(*this), m);

@@ -31,11 +31,7 @@ void encode(const Frame& frame, std::string& out, std::uint8_t version = kProtoc
 
 /// Call this before encoding a call that contains user input. Fails if the call cannot be encoded.
 /// The error names the field.
-Status check(const Call& call, std::uint8_t version = kProtocolVersion);
-/// Returns the answer to give in place of the node at `address`, if that node speaks `version`, and
-/// only a newer version has this call. Requires a call that check() accepts in the newest version.
-std::optional<ErrorReply> refusal_if_too_new(const Call& call, std::uint8_t version,
-                                             const std::string& address);
+Status check(const Call& call);
 
 FrameType type_of(const Frame& frame);
 

@@ -1,7 +1,6 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/text/format.h"
 #include "net/wire/archive.h"
 #include "net/wire/codec.h"
 #include "net/wire/frame_kinds.h"
@@ -96,25 +95,14 @@ void encode(const Frame& frame, std::string& out, std::uint8_t version) {
   std::visit([&out, version](const auto& each) { encode(each, out, version); }, frame);
 }
 
-Status check(const Call& call, std::uint8_t version) {
+Status check(const Call& call) {
   std::string bytes;
-  Writer writer(bytes, version);
+  Writer writer(bytes);
   writer.alternative("kind", call);
   if (!writer.ok()) {
     return Error{writer.fault()};
   }
   return {};
-}
-
-std::optional<ErrorReply> refusal_if_too_new(const Call& call, std::uint8_t version,
-                                             const std::string& address) {
-  if (version == kProtocolVersion || check(call, version)) return std::nullopt;
-  return ErrorReply{
-      services::Reason::kRefused,
-      formatted(
-          "the node at {} runs ticketd 1.3.0, which does not know this request: upgrade that node",
-          address),
-      ""};
 }
 
 FrameType type_of(const Frame& frame) {

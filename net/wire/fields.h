@@ -12,10 +12,8 @@
 //   wire.list("name", values, max)     a list of messages, with its length
 //   wire.alternative("name", variant)  the index of the alternative (from 1), then its fields
 //   wire.require(condition, "why")     a condition between fields; a Reader fails if it is false
-//   wire.dropped("name", value)        a placeholder that only the last release's version has
 //
-// A field is inside `if (wire.since(VERSION))` if the last release sends its message in an earlier
-// version too. A call that the last release lacks has `wire.require(wire.since(VERSION), "why")`.
+// A field that the last release lacks goes inside `if (wire.since(VERSION))`.
 #pragma once
 
 #include <cstddef>
@@ -66,13 +64,13 @@ void fields(A& wire, M& m) {
   wire.fixed("cluster_id", m.cluster_id);
   wire("configuration_index", m.configuration_index);
   wire.prose("message", m.message);
-  introduction_in_refusal(wire, m);
+  wire("introduction", m.introduction);
 }
 
 template <class A, Like<Probe> M>
 void fields(A& wire, M& m) {
   wire("permits_founding", m.permits_founding);
-  if (wire.since(10)) wire("prober", m.prober);
+  wire("prober", m.prober);
 }
 
 template <class A, Like<Probed> M>
@@ -91,7 +89,6 @@ void fields(A& wire, M& m) {
   }
   wire.prose("waits_for", m.waits_for);
   wire("introduction", m.introduction);
-  if (!wire.since(10)) return;
   count = m.related.size();
   wire.count("related_count", count, m.founders.empty() ? kRelatedMax : 0);
   if constexpr (A::kReads) m.related.resize(count);
@@ -118,7 +115,7 @@ void change_fields(A& wire, M& m) {
   wire("value", m.value);
   wire.text("key", m.key, ticket::kMaxKeyBytes);
   wire("highest", m.highest);
-  if (wire.since(10)) wire("user", m.user);
+  wire("user", m.user);
   wire.require(!m.highest || m.kind == ticket::Kind::kTake, "only a take may have a highest");
   wire.require(m.key.empty() || ticket::is_key(m.key), "key is not visible ASCII");
   wire.require(m.kind != ticket::Kind::kRaiseBeginning && m.kind != ticket::Kind::kCreate,
@@ -203,7 +200,6 @@ void fields(A& wire, M& m) {
   wire("service", m.service);
   wire.text("request", m.request, services::kMaxCallBytes);
   wire("timeout_us", m.timeout_us);
-  wire.dropped("newest_log_format", raft::kOldestWrittenLogFormat);
 }
 
 template <class A, Like<JoinCall> M>
@@ -304,8 +300,6 @@ void fields(A& wire, M& m) {
   wire.fixed("file_id", m.piece.file_id);
   wire("total_bytes", m.piece.total_bytes);
   wire("offset", m.piece.offset);
-  // This value keeps the commands of 1.3.0 from estimating a distance.
-  wire.dropped("tickets_per_second", ~std::uint64_t{0});
   wire.bytes("data", m.piece.data);
   wire.require(m.piece.data.size() <= kBackupPieceBytesMax,
                "the backup chunk is longer than 256 KiB");

@@ -25,9 +25,8 @@ bool is_raft(FrameType type) {
 
 /// Returns true if a program of this release or the last one may send such a frame.
 bool is_current(std::uint8_t version, FrameType type) {
-  return version >= kPreviousProtocolVersion ||
-         (version == kFirstProtocolVersion &&
-          (is_raft(type) || type == FrameType::kRefused || type == FrameType::kMemberStatus));
+  return version == kProtocolVersion ||
+         (version == kQueuedFramesVersion && (is_raft(type) || type == FrameType::kRefused));
 }
 
 bool may_come(Expected expected, FrameType type) {
@@ -137,7 +136,6 @@ Status FrameDecoder::check_header(std::string_view bytes) {
     return Error{"a frame header is damaged"};
   }
   if (!is_current(version, static_cast<FrameType>(type))) {
-    is_peer_outdated_ = true;
     return Error{
         formatted("version {} of the peer protocol is too old: {}", version, kUpgradeAdvice)};
   }
@@ -157,13 +155,10 @@ Status FrameDecoder::check_header(std::string_view bytes) {
 
 Result<std::optional<Frame>> FrameDecoder::next() {
   Result<std::optional<Frame>> frame = std::optional<Frame>();
-  while (!fault_) {
-    const std::size_t before = buffered();
+  if (!fault_) {
     if (Status status = take(*frame); !status) {
       fault_ = std::move(status).error();
     }
-    const bool was_skipped = !*frame && buffered() < before;
-    if (!was_skipped) break;
   }
   if (fault_) {
     frame = *fault_;
@@ -190,12 +185,9 @@ Status FrameDecoder::take(std::optional<Frame>& frame) {
     return Error{formatted("the checksum of a {} does not match: it was damaged in transit",
                            to_string(type))};
   }
-  // A report in the first version lacks most fields, and a complete one follows soon.
   version_ = byte_at(bytes, kVersionOffset);
-  if (version_ != kFirstProtocolVersion || type != FrameType::kMemberStatus) {
-    if (Status status = decode(type, payload, version_, frame); !status) {
-      return status;
-    }
+  if (Status status = decode(type, payload, version_, frame); !status) {
+    return status;
   }
   begin_ += kHeaderBytes + payload.size();
   if (begin_ == end_) {

@@ -58,8 +58,6 @@ class FrameDecoder {
 
   /// The protocol version of the last complete frame.
   std::uint8_t version() const { return version_; }
-  /// Returns true if next() has failed because the other side is older than the last release.
-  bool is_peer_outdated() const { return is_peer_outdated_; }
 
   /// Number of buffered bytes, and size of the buffer.
   std::size_t buffered() const { return end_ - begin_; }
@@ -69,7 +67,7 @@ class FrameDecoder {
   std::string_view unread() const { return {buffer_.get() + begin_, buffered()}; }
   /// Validates as much of the header as has arrived.
   Status check_header(std::string_view bytes);
-  /// Consumes the next frame, if it is complete. Stores it in `frame`, unless it must be skipped.
+  /// Consumes the next frame, and stores it in `frame`, if it is complete.
   Status take(std::optional<Frame>& frame);
 
   std::unique_ptr<char[]> buffer_;
@@ -79,7 +77,6 @@ class FrameDecoder {
   std::size_t end_ = 0;
   Expected expected_;
   std::uint8_t version_ = 0;
-  bool is_peer_outdated_ = false;
   std::optional<Error> fault_;
 };
 

@@ -21,7 +21,7 @@ enum class Lane : std::uint8_t {
 
 /// What the members of two clusters tell each other (replica::Fence).
 struct Introduction {
-  /// Unset if the sender runs release 1.3.0, or if such a release has fenced it.
+  /// Unset if release 1.2 or 1.3 has fenced the sender, until `keep` runs there.
   std::optional<fence::Mark> mark{};
   /// True if the sender issues no numbers of any kind.
   bool is_fenced = false;
@@ -145,21 +145,5 @@ struct Probed {
   bool operator==(const Probed&) const = default;
 };
 inline constexpr std::size_t kRelatedMax = 8;
-
-/// Returns true if the sender of this Hello or Welcome speaks kProtocolVersion.
-template <class Message>
-bool is_from_this_release(const Message& message) {
-  return message.newest_format > raft::kOldestWrittenLogFormat;
-}
-
-/// Probed has no `newest_format`. So if this release answers in kPreviousProtocolVersion, it puts
-/// this mark into the upper half of `process`.
-inline constexpr std::uint64_t kMarkOfThisRelease = 0x746b'7464;
-inline void mark_as_this_release(Probed& probed) {
-  probed.process = kMarkOfThisRelease << 32 | (probed.process & 0xffff'ffff);
-}
-inline bool is_from_this_release(const Probed& probed) {
-  return probed.process >> 32 == kMarkOfThisRelease;
-}
 
 }  // namespace ticketd::net

@@ -122,15 +122,13 @@ void fields(A& wire, M& m) {
   wire.fixed("file_id", m.file_id);
   wire("next_offset", m.next_offset);
   wire("installed", m.installed);
-  if (wire.since(3)) {
-    wire("window_bytes", m.window_bytes);
-  }
+  wire("window_bytes", m.window_bytes);
 }
 
 template <class A, Like<raft::TimeoutNowRequest> M>
 void fields(A& wire, M& m) {
   wire("term", m.term);
-  if (wire.since(8)) wire("by_operator", m.by_operator);
+  wire("by_operator", m.by_operator);
   wire.require(m.term.value > 0, "term is 0");
 }
 

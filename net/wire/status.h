@@ -54,7 +54,7 @@ struct FenceReport {
   /// See replica::Search.
   bool is_searching = false;
   bool is_open = false;
-  /// The member's own mark. Unset if it runs release 1.3.0.
+  /// The member's own mark. Every report has it, so unset stands for a missing report.
   std::optional<fence::Mark> mark{};
   /// At most fence::kOthersMax.
   std::vector<fence::OtherCluster> others{};

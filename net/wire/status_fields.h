@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 
 #include "net/wire/call.h"
 #include "net/wire/fence_fields.h"
@@ -72,14 +71,12 @@ void fields(A& wire, M& m) {
   wire("disk_short", m.disk_short);
   wire.text("version", m.version, kVersionTextBytesMax);
   wire("last_backup_s", m.last_backup_s);
-  for (int i = 0; i < 3; ++i) wire.dropped("statistics", std::uint64_t{0});
   wire("tls", m.tls);
   wire("answers", m.answers);
   wire.text("access", m.access, kVersionTextBytesMax);
   wire("certificate_end_s", m.certificate_end_s);
   wire("certificate_misfits", m.certificate_misfits);
   wire.fixed("counters_hash", m.counters_hash);
-  wire.dropped("mistaken_counter", std::string());
   wire("verified_s", m.verified_s);
   wire("verify_interval_s", m.verify_interval_s);
   wire("repairs", m.repairs);
@@ -97,10 +94,8 @@ void fields(A& wire, M& m) {
   wire("doubted_term", m.doubted_term);
   wire("fence", m.fence);
   wire("is_stopping", m.is_stopping);
-  if (wire.since(10)) {
-    wire("is_certificate_rejected", m.is_certificate_rejected);
-    wire("is_at_connection_limit", m.is_at_connection_limit);
-  }
+  wire("is_certificate_rejected", m.is_certificate_rejected);
+  wire("is_at_connection_limit", m.is_at_connection_limit);
 }
 
 template <class A, Like<MemberView> M>
@@ -131,10 +126,6 @@ template <class A, Like<ServiceStatus> M>
 void fields(A& wire, M& m) {
   wire("service", m.service);
   wire.text("bytes", m.bytes, services::kMaxStatusBytes);
-  if (wire.since(10) || !wire.ok()) return;
-  std::string rest;  // 1.3.0 sends the bytes in two parts
-  wire.text("rest", rest, services::kMaxStatusBytes - m.bytes.size());
-  if constexpr (A::kReads) m.bytes += rest;
 }
 
 template <class A, Like<StatusReply> M>
@@ -177,7 +168,7 @@ void fields(A& wire, M& m) {
   wire.list("services", m.services, kServicesMax);
   wire("majority_has_space", m.majority_has_space);
   wire("time_s", m.time_s);
-  if (wire.since(10)) wire.prose("fenced", m.fenced);
+  wire.prose("fenced", m.fenced);
 }
 
 template <class A, Like<OverviewReply> M>

@@ -26,16 +26,6 @@ constexpr raft::Micros kBetweenProbes = 400'000;
 /// depend on it.
 constexpr raft::Micros kContactLasts = 5'000'000;
 
-/// Returns the mark at which a cluster counts as seen.
-std::optional<Mark> shown_mark(const net::Introduction& theirs, const OtherCluster& known) {
-  if (theirs.mark || theirs.is_fenced) return theirs.mark;
-  // Release 1.3.0 has no mark, so it may be ahead of any. But if this cluster has prevailed over
-  // that copy, an upgrade must not reverse the verdict.
-  Mark ahead = known.accepted ? known.accepted->mark : Mark{};
-  if (!known.accepted || !ahead.is_zero()) ahead.index = ahead.index + 1;
-  return ahead;
-}
-
 }  // namespace
 
 Fence::Fence(const Context& context, const Peers& peers)
@@ -159,7 +149,7 @@ void Fence::probed(const std::string& address, const net::Probed& answer) {
 void Fence::see(std::uint64_t cluster_id, const std::string& address,
                 const net::Introduction& theirs) {
   if (context_.has_ended() || !parse_address(address)) return;
-  OtherCluster news{cluster_id, address, shown_mark(theirs, known(cluster_id))};
+  OtherCluster news{cluster_id, address, theirs.mark};
   if (const auto& acceptance = theirs.newest_acceptance;
       acceptance && acceptance->cluster_id == context_.options.cluster_id) {
     news.has_ours = acceptance->mark;

@@ -32,7 +32,7 @@ std::string compare_changes(const OtherCluster& other, const fence::Mark& own) {
   }
   std::string theirs = "That cluster has changes that this one lacks";
   if (other.accepted && other.accepted->mark.term.value != 0) {
-    // A node of 1.3.0 counts as being one entry ahead.
+    // Release 2.0.0 has stored a cluster of 1.3.0 as being one entry ahead.
     const fence::Mark& accepted = other.accepted->mark;
     const bool is_certain = other.seen->is_after({accepted.term, accepted.index + 1});
     theirs = formatted("That cluster {} changes after log index {} that this one lacks",

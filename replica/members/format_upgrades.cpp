@@ -39,7 +39,9 @@ bool FormatUpgrades::leave_unwritten_format() {
 
 std::string FormatUpgrades::why_unwritable() const {
   if (!has_unwritten_format()) return {};
-  return "the data of an older release needs space for its upgrade, but " + lack_of_space();
+  const std::string lack = lack_of_space();
+  if (lack.empty()) return "the data of an older release is being upgraded; try again";
+  return "the data of an older release needs space for its upgrade, but " + lack;
 }
 
 // --- The newest format ---------------------------------------------------------------------------
@@ -101,29 +103,6 @@ void FormatUpgrades::warn_of_old_program(raft::MemberId member,
       "member {} runs an older ticketd, which cannot read the current log format {}: it receives "
       "no more data until it is restarted with the newer ticketd",
       member.node.value, in_force);
-}
-
-std::optional<net::ErrorReply> FormatUpgrades::activate_for_majority(raft::LogFormat format) {
-  if (context_.committed_members().log_format() >= format) return std::nullopt;
-  const std::string name = formatted("log format {}", format);
-  const auto can_read = [&](const raft::Member& member) {
-    if (member.id == context_.self()) return member.voter;
-    const net::MemberStatus* status = peers_.book().status(member.id);
-    return member.voter && status != nullptr && peers_.is_present(member.id) &&
-           status->newest_format >= format;
-  };
-  const raft::Configuration& members = context_.members();
-  if (context_.options.newest_format < format ||
-      std::cmp_less(std::ranges::count_if(members.members(), can_read), members.quorum_size())) {
-    return error(Reason::kRefused,
-                 formatted("this needs {}: upgrade a majority of the voters", name));
-  }
-  if (std::string lack = lack_of_space(); !lack.empty()) return error(Reason::kNoSpace, lack);
-  if (members.log_format() < format && context_.node.raise_log_format(context_.now(), format)) {
-    const LogEvent event("log_format", {{"format", std::uint64_t{format}}});
-    logger::info("activating {}, because `ticketd keep` needs it", name);
-  }
-  return error(Reason::kBusy, name + " is being activated; try again");
 }
 
 void FormatUpgrades::answer(const net::UpgradeCall&, const net::Responder& respond) {

@@ -1,7 +1,6 @@
 // Activates new log formats.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "net/transport.h"
@@ -31,9 +30,6 @@ class FormatUpgrades {
         common_since_(context.began) {}
 
   void answer(const net::UpgradeCall& call, const net::Responder& respond);
-  /// Returns nullopt if `format` is active. Otherwise begins to activate it if a majority of the
-  /// voters can read it, and returns the error for the caller. Requires that this member leads.
-  std::optional<net::ErrorReply> activate_for_majority(raft::LogFormat format);
   /// Call this in each turn of a leader that is ready. Returns true while requests must wait,
   /// because the leader is activating the oldest format that it writes.
   bool leave_unwritten_format();

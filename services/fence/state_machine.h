@@ -9,14 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/log_format.h"
 #include "services/marks.h"
 #include "services/state_machine.h"
 
 namespace ticketd::fence {
 
 inline constexpr std::uint8_t kServiceNumber = 'f';
-inline constexpr raft::LogFormat kDecisionsSince = 11;
 inline constexpr std::string_view kDecisionsKey = "f";
 
 /// Both the only record, and the only command. The command is added to the record.

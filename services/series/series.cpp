@@ -24,7 +24,6 @@ namespace {
 /// The code of a Take, its date, and the lengths of its six texts.
 constexpr std::size_t kTakeFramingBytesMax = 17;
 constexpr std::size_t kScansMax = 128;
-constexpr raft::LogFormat kAwaitedNumbersSince = 11;
 
 bool has_numbers(const Outcome& outcome, std::uint64_t count) {
   for (const NumberRun& run : outcome.runs) {
@@ -120,12 +119,6 @@ bool Series::hides_first_attempt(const Request& change, const Outcome& outcome) 
 }
 
 std::optional<services::Refusal> Series::refuse(const Request& change) const {
-  const auto* resume = std::get_if<EndRecoveryPause>(&change);
-  const bool awaits =
-      is_one_of<AwaitNumbers>(change) || (resume != nullptr && !resume->awaited.empty());
-  if (awaits && host().log_format() < kAwaitedNumbersSince) {
-    return services::Refusal{services::Reason::kBusy, std::string(services::kNeedsNewerFormat)};
-  }
   return full(1, describe(change).if_full != IfFull::kServed);
 }
 

@@ -38,7 +38,7 @@ GroupAnswer as_one(std::vector<Answer> answers) {
 }  // namespace
 
 [[gnu::flatten]] Batch& BatchBuilder::build(Proposer::Group& group, std::uint64_t stamp_us,
-                                            KeyLimits limits, raft::LogFormat format) {
+                                            KeyLimits limits) {
   batch_.operations.clear();
   batch_.operations.reserve(group.requests.size());
   batch_.stamp_us = stamp_us;
@@ -49,7 +49,7 @@ GroupAnswer as_one(std::vector<Answer> answers) {
     ENSURE_EQ(group.requests[i].times, group.waiters[i].times);
     if (!group.requests[i].key.empty()) {
       batch_.limits = limits;
-      batch_.keys_have_users = format >= raft::kUsersOfKeysSince;
+      batch_.keys_have_users = true;
     }
     operation_of_.push_back(add(group.requests[i]));
   }
@@ -87,7 +87,7 @@ std::size_t BatchBuilder::add(Request& request) {
   operation.kind = request.kind;
   operation.sequence = std::move(request.sequence);
   operation.key = std::move(request.key);
-  if (!operation.key.empty() && batch_.keys_have_users) operation.user = request.user;
+  if (!operation.key.empty()) operation.user = request.user;
   return merge_into(operations.size() - 1);
 }
 

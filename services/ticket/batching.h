@@ -9,7 +9,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "raft/log_format.h"
 #include "services/proposer.h"
 #include "services/ticket/answers.h"
 #include "services/ticket/command.h"
@@ -33,8 +32,7 @@ class BatchBuilder {
  public:
   /// Moves from the group's requests, and sorts its waiters into the order of the batch's outcomes.
   /// The caller may move from the result, which is valid until the next call.
-  Batch& build(Proposer::Group& group, std::uint64_t stamp_us, KeyLimits limits,
-               raft::LogFormat format);
+  Batch& build(Proposer::Group& group, std::uint64_t stamp_us, KeyLimits limits);
 
  private:
   std::size_t add(Request& request);

@@ -62,7 +62,7 @@ struct Batch {
   /// The leader's clock in seconds since 1970, so that a member that catches up does not report old
   /// refusals. Not encoded unless has_highest().
   std::uint64_t wall_clock_s = 0;
-  /// False before raft::kUsersOfKeysSince, and if no operation has a key.
+  /// False before log format 11, and if no operation has a key.
   bool keys_have_users = false;
 
   /// Returns the number of requests in all operations. Applying the batch yields one outcome per

@@ -95,7 +95,7 @@ void Issuer::hold_back() {
 }
 
 Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {
-  Batch& batch = builder_.build(group, time_us, options_.key_limits, host().log_format());
+  Batch& batch = builder_.build(group, time_us, options_.key_limits);
   batch.wall_clock_s = batch.has_highest() ? wall_clock_s() : 0;
   Entry entry{encode(batch), nullptr};
   const auto may_need_disk = [this](const Operation& operation) {

@@ -73,7 +73,7 @@ struct KeyRecord {
   /// The outcome of the original request. Its result is kDone, kOverflow or kBehind.
   Outcome outcome;
   /// The owner of the key, or 0 for all clients that are no user. Unset before
-  /// raft::kUsersOfKeysSince: such a key may be anybody's.
+  /// log format 11: such a key may be anybody's.
   std::optional<std::uint64_t> user{};
 
   bool operator==(const KeyRecord&) const = default;

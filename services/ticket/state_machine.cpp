@@ -155,7 +155,7 @@ std::optional<KeyRecord> Execution::remembered(std::string_view record_key) cons
   return key_record(state_.find(ordinal_key(*ordinal)));
 }
 
-/// A key from before raft::kUsersOfKeysSince may be this user's, so it counts until it expires.
+/// A key from before log format 11 may be this user's, so it counts until it expires.
 std::optional<KeyRecord> Execution::remembered_without_user(const Operation& operation) const {
   std::optional<KeyRecord> record = remembered(idempotency_key(operation.key));
   if (record && (record->user || record->expires_us <= state_.position().time_us)) record.reset();

@@ -167,7 +167,7 @@ struct Batch {
   /// False in version 1, which allows a session fewer ephemeral nodes, and deletes all of them in
   /// one entry.
   bool large_sessions = true;
-  /// True from version 3 on, which requires raft::kSmallStepsSince. See ephemerals_to_end().
+  /// True from version 3 on, which came with log format 11. See ephemerals_to_end().
   bool small_steps = false;
 
   bool operator==(const Batch&) const = default;

@@ -110,7 +110,7 @@ void Tree::propose() {
       queue_.pop_front();
     }
     std::string entry = encode_batch(host_->time_us(), options_.wall_clock_ms(), operations,
-                                     host_->log_format() >= raft::kSmallStepsSince);
+                                     /*small_steps=*/true);
     const auto place = host_->propose(entry);
     if (!place) {
       // The entry was not written, so put its operations back into the queue.

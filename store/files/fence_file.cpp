@@ -8,11 +8,8 @@
 namespace ticketd::store {
 namespace {
 
-/// Each version appends its number and its fields. So a node that goes back to the last release
-/// still finds its fence.
+/// Each version appends its number and its fields.
 constexpr std::uint32_t kFenceFileVersion = 3;
-/// Versions 1 and 2 have the times at which clusters first served a client. The earliest time wins.
-constexpr std::uint64_t kEarliestTimeMs = 1;
 
 void list_fields(auto& io, services::Is<fence::OtherCluster> auto& other) {
   io.hash(other.id);
@@ -52,18 +49,18 @@ std::optional<FenceFile> FenceFile::read(const std::string& directory) {
 }
 
 Status FenceFile::write(const std::string& directory) const {
-  const fence::OldVerdicts verdicts = fence::OldVerdicts::of(others);
   services::FieldWriter writer;
   ByteWriter& out = writer.out;
+  // Parts 1 and 2 have no verdicts. But 2.0.0 ignores a file without them, so a node that goes back
+  // to that release would lose its fence.
   out.u32(1);
   out.u64(cluster_id);
-  out.u64(kEarliestTimeMs);
-  out.string(verdicts.replacement);
-  out.u64(kEarliestTimeMs);
+  out.u64(0);
+  out.string("");
+  out.u64(0);
   out.u32(2);
-  out.u64(verdicts.replacement_id);
-  out.u32(static_cast<std::uint32_t>(verdicts.prevailed_over.size()));
-  for (const std::uint64_t copy : verdicts.prevailed_over) out.u64(copy);
+  out.u64(0);
+  out.u32(0);
   out.u32(kFenceFileVersion);
   writer.flag(was_replaced);
   out.u32(static_cast<std::uint32_t>(others.size()));

@@ -24,20 +24,16 @@ constexpr std::size_t kBlockPayloadBytesMax =
     kBlockPayloadBytes + services::kMaxKeyBytes + services::kMaxValueBytes + 2 * kVarintBytesMax;
 
 std::string encode_header(const SnapshotHeader& header) {
-  const bool has_mark =
-      header.state.configuration.configuration.log_format() >= kMarkedSnapshotsSince;
   ByteWriter body;
   body.u64(header.file_id);
   body.u64(header.chain);
   write_position(body, header.state.position);
-  if (has_mark) {
-    body.u64(header.state.position.changed.index.value);
-    body.u64(header.state.position.changed.term.value);
-  }
+  body.u64(header.state.position.changed.index.value);
+  body.u64(header.state.position.changed.term.value);
   body.bytes(encode_configuration(header.state.configuration));
   ByteWriter out;
   out.u64(kFileMagic);
-  out.u32(has_mark ? kSnapshotVersion : kOldestSnapshotVersion);
+  out.u32(kSnapshotVersion);
   out.u32(static_cast<std::uint32_t>(kPrologueBytes + body.size() + 8));
   out.bytes(body.view());
   out.u64(hash64(out.view()));

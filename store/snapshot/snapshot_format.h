@@ -19,10 +19,8 @@
 
 namespace ticketd::store {
 
-/// Version 4 adds the mark to the header. It is written once log format 11 is active, because
-/// members of release 1.3.0 read only version 3.
+/// Version 4 adds the mark to the header. Version 3 is only read.
 inline constexpr std::uint32_t kOldestSnapshotVersion = 3, kSnapshotVersion = 4;
-inline constexpr raft::LogFormat kMarkedSnapshotsSince = 11;
 
 struct SnapshotHeader {
   std::uint64_t file_id = 0;

@@ -35,9 +35,9 @@ std::string file_name(std::string name) {
 }
 
 /// Encodes the frame as in a recorded file: version, type and payload.
-std::string recorded_form(const Frame& frame, std::uint8_t version = kProtocolVersion) {
+std::string recorded_form(const Frame& frame) {
   std::string bytes;
-  encode(frame, bytes, version);
+  encode(frame, bytes);
   return bytes.substr(kVersionOffset, 2) + bytes.substr(kHeaderBytes);
 }
 
@@ -71,51 +71,14 @@ TEST_CASE("the encoding of a message never changes within a protocol version") {
   }
 }
 
-TEST_CASE("in the last release's version, each of its messages keeps its layout") {
-  std::ptrdiff_t compared = 0;
-  const path folder = folder_of(kPreviousProtocolVersion);
-  for (const Sample& each : samples()) {
-    const path file = folder / file_name(each.name);
-    if (!std::filesystem::exists(file)) continue;
-    CAPTURE(each.name);
-    // The bytes differ in the placeholders, so compare what they mean.
-    const auto meaning = [&each](const std::string& bytes) {
-      const auto frame = decode(type_of(each.frame), bytes.substr(2), kPreviousProtocolVersion);
-      REQUIRE(frame);
-      return *frame;
-    };
-    CHECK(meaning(read(file)) == meaning(recorded_form(each.frame, kPreviousProtocolVersion)));
-    ++compared;
-  }
-  CHECK(compared == std::distance(std::filesystem::directory_iterator(folder), {}));
-}
-
-TEST_CASE("a call is refused in the last release's version exactly if that release lacks it") {
-  for (const Sample& each : samples()) {
-    const auto* request = std::get_if<Request>(&each.frame);
-    if (request == nullptr) continue;
-    CAPTURE(each.name);
-    CHECK(refusal_if_too_new(request->call, kPreviousProtocolVersion, "a:9000").has_value() !=
-          std::filesystem::exists(folder_of(kPreviousProtocolVersion) / file_name(each.name)));
-    CHECK(!refusal_if_too_new(request->call, kProtocolVersion, "a:9000"));
-  }
-}
-
-TEST_CASE("the frames that the last release sends in the first version are decoded") {
+TEST_CASE("the frames that the last release sends in version 9 are decoded") {
   for (Sample each : samples()) {
-    auto* message = std::get_if<raft::Message>(&each.frame);
     auto* refused = std::get_if<Refused>(&each.frame);
-    if (message == nullptr && refused == nullptr) continue;
+    if (refused == nullptr && !std::holds_alternative<raft::Message>(each.frame)) continue;
     CAPTURE(each.name);
-    if (refused != nullptr) {
-      refused->introduction.reset();
-    } else if (auto* response = std::get_if<raft::SnapshotResponse>(message)) {
-      response->window_bytes = 0;
-    } else if (auto* request = std::get_if<raft::TimeoutNowRequest>(message)) {
-      request->by_operator = false;
-    }
-    const std::string recorded = read(folder_of(kFirstProtocolVersion) / file_name(each.name));
-    const auto decoded = decode(type_of(each.frame), recorded.substr(2), kFirstProtocolVersion);
+    if (refused != nullptr) refused->introduction.reset();  // it precedes the dialer's Hello
+    const std::string recorded = read(folder_of(kQueuedFramesVersion) / file_name(each.name));
+    const auto decoded = decode(type_of(each.frame), recorded.substr(2), kQueuedFramesVersion);
     CHECK((decoded && *decoded == each.frame));
   }
 }

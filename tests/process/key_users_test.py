@@ -5,11 +5,10 @@ of the log format that stores users."""
 import itertools
 
 import releases
-from support import redis_client
-from support.harness import TICKETD, ProcessTest, main
-from support.http_client import curl
+from support import redis_client, release_data
+from support.harness import ProcessTest, main
+from support.http_client import Connection, curl
 from support.node import ticketd
-from support.tiers import tier
 from support.users import Users
 
 # None is a client without a token.
@@ -45,23 +44,17 @@ WAYS = (by_http, by_redis, by_transaction, by_command)
 
 
 class KeysOfUsers(ProcessTest):
-    def begin(self, *programs):
-        """Starts a node for each program. The first one leads, and the others forward to it."""
+    def begin(self):
+        """Starts a leader, and a node that forwards to it."""
         cluster = self.new_cluster(0, "--redis-forward")
         users = Users(cluster.directory / "access", ann="take", bob="take")
         users.write("take observe admin", ann="take", bob="take")
         cluster.options += users.node_options()
-        for node_id, program in enumerate(programs, 1):
-            node = cluster.add(node_id, redis=True)
-            node.program = program
-            if node_id == 1:
-                node.start()
-            else:
-                node.join(cluster[1])
+        cluster.begin(2, redis=True)
         return cluster, users
 
     def test_each_user_gets_a_number_of_its_own_and_the_same_one_again(self):
-        cluster, users = self.begin(TICKETD, TICKETD)
+        cluster, users = self.begin()
         routes = list(itertools.product(WAYS, cluster.running))
         issued = []
         for key, (way, node) in enumerate(routes):
@@ -75,27 +68,18 @@ class KeysOfUsers(ProcessTest):
             self.assertEqual(0, node.stop())
             self.assert_exit(0, ticketd("verify", "--path", node.directory))
 
-    @tier("gate")
-    def test_a_retry_gets_its_first_answer_across_an_upgrade(self):
-        old = releases.last_program()
-        cluster, users = self.begin(old, TICKETD, old)
-        first = {}
-        for leader in cluster.running[:2]:
-            cluster.lead(leader)
-            for node, user in itertools.product(cluster.running, USERS):
-                key = f"{leader.id}-{node.id}-{user}"
-                first[user, key] = by_http(users, user, node, key)
-        for node in (cluster[1], cluster[3]):
-            self.assertEqual(0, node.stop())
-            node.program = TICKETD
-            node.rejoin()
-            cluster.wait_equal()
-        self.assert_exit(0, cluster[2].ticketd("upgrade"))
-        self.assertEqual(releases.NEWEST_FORMAT, cluster.leader().status()["log_format"])
-        for (user, key), number in first.items():
-            self.assertEqual(number, by_http(users, user, cluster[3], key))
-        self.assertEqual([len(first) + i for i, _ in enumerate(USERS)],
-                         [by_http(users, user, cluster[3], "new") for user in USERS])
+    def test_a_key_from_before_users_answers_every_user_and_a_new_key_only_its_own(self):
+        cluster = self.new_cluster()
+        recorded = releases.unpack("1e378b6", "data", cluster.directory)["stopped"]
+        node = cluster.add(1, *release_data.OPTIONS, redis=True,
+                           directory=cluster.directory / "stopped")
+        users = release_data.add_users(node, cluster.directory / "access")
+        with Connection(node.rejoin().http_endpoint) as connection:
+            for user in USERS:
+                headers = [*users.bearer(user), "Idempotency-Key: key-0"]
+                self.assertEqual(recorded["keys"][0],
+                                 connection.post("/seq/keyed?count=3", headers).text)
+        self.assertEqual([1, 2, 3], [by_http(users, user, node, "new") for user in USERS])
 
 
 if __name__ == "__main__":

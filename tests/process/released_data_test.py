@@ -29,9 +29,9 @@ class DataTest(ProcessTest):
         contents["next"] += 1
         self.assertEqual(contents, release_data.read(leader, contents))
 
-    def assert_all_features(self, node, log_format=releases.LAST_FORMAT):
+    def assert_all_features(self, node):
         """Uses features of each later log format, without `ticketd upgrade`."""
-        self.assertEqual(log_format, node.status()["log_format"])
+        self.assertEqual(releases.LAST_FORMAT, node.status()["log_format"])
         self.assertRegex(put(node, "new"), "^200 ")
         self.assertEqual('200 {"numbers":["1","2"]}', post_batch(node, "new"))
         self.assert_exit(0, node.ticketd("series", "close", "new", "--last", 2, "--yes"))
@@ -215,7 +215,7 @@ class Disasters(DataTest):
             with release_data.zookeeper(node) as client:
                 tree = release_data.read_tree(client, release_data.LASTING_PATHS)
             self.assertEqual({path: expected["tree"][path] for path in tree}, tree)
-        self.assert_all_features(node, releases.NEWEST_FORMAT)
+        self.assert_all_features(node)
 
     def check_each(self, recordings, command):
         started = self.start((each, (*command, "--forward", FORWARD)) for each in recordings)
@@ -228,6 +228,20 @@ class Disasters(DataTest):
 
     def test_the_backup_of_every_release_but_the_first_is_restored(self):
         self.check_each(releases.CLUSTERS[1:], RESTORE)
+
+    def test_the_preview_warns_of_old_nodes_only_if_the_data_has_a_log_format_before_11(self):
+        for recording, command in itertools.product(
+                (("1e378b6", "cluster"), ("11dd796", "held"), ("11dd796", "cluster")),
+                (["recover"], RESTORE)):
+            cluster = self.new_cluster()
+            releases.unpack(*recording, cluster.directory)
+            node = cluster.add(4 if command[0] == "restore" else 2)
+            # Without a terminal and without --yes, the command ends after its preview.
+            preview = ticketd(*node.command_line(*command, "--forward", "clock"),
+                              cwd=cluster.directory).err
+            self.assertIn("Every sequence moves forward", preview)
+            self.assertEqual(recording != ("11dd796", "cluster"),
+                             "1.3.0 or earlier cannot notice the new cluster" in preview, preview)
 
     def test_series_start_paused_after_a_backup_from_before_series_is_restored(self):
         for node, _ in self.start((("6514a30", "cluster"), (*RESTORE, "--forward", forward))

@@ -16,7 +16,6 @@ SINCE_2_0 = NAMES[NAMES.index("11dd796"):]
 # The release and the archive of each stopped cluster.
 CLUSTERS = (*((name, "cluster") for name in NAMES), ("11dd796", "held"))
 _FORMATS = (ROOT / "raft/log_format.h").read_text("utf-8")
-NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)", _FORMATS)[1])
 # The log format of the last release. A leader activates it at once on older data.
 LAST_FORMAT = int(re.search(r"kOldestWrittenLogFormat = (\d+)", _FORMATS)[1])
 

@@ -39,7 +39,7 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
-        "commands_restore": "restore", "format_upgrades": "keep", "number_list": "list",
+        "commands_restore": "restore", "number_list": "list",
         "principal": "import, series continue", "commands_drop_verify": "recover",
         "commands_keep": "join, recover", "keep": "keep", "option_sources": "found"},
     "backup_test.py repeats the restore": {
@@ -262,7 +262,7 @@ class SuggestedCommands(ProcessTest):
         self.assert_works(message, "leave", node=second)
         second.join(self.node, "--learner")
 
-    @follows(commands_restore="drop, join, recover", commands_recover="drop", warnings="drop")
+    @follows(commands_restore="drop, join, recover", second_cluster="drop", warnings="drop")
     def test_a_restore_that_is_not_needed(self):
         others = [self.cluster.add(2).join(self.node.start()), self.cluster.add(3).join(self.node)]
         self.assert_exit(0, self.node.ticketd("backup", self.file))

@@ -20,8 +20,7 @@ from support.series_takes import Takes, put
 from support.zookeeper_requests import Mode, Op
 from support.zookeeper_wire import Closed
 
-LAST_VERSION = peer_client.VERSION - 1
-OLDER_VERSIONS = range(2, LAST_VERSION)
+OLDER_VERSIONS = range(2, peer_client.VERSION)
 
 
 class Turns:
@@ -135,14 +134,14 @@ class RollingUpgrade(UpgradeTest):
 
     def test_a_cluster_that_holds_an_older_log_format_is_upgraded_node_by_node(self):
         cluster = self.new_cluster(0, "--hold-format", "--election-timeout", 1000)
-        expected = releases.unpack("a9af12c", "cluster", cluster.directory)
+        expected = releases.unpack("11dd796", "held", cluster.directory)
         for node in releases.add_recorded_nodes(cluster, zookeeper=True):
             node.program = releases.last_program()
             node.rejoin(wait=False)
         with self.under_load(cluster) as wait_served:
             self.change(cluster.followers()[0], TICKETD)
             wait_served()
-            self.assertEqual(6, cluster.leader().status()["log_format"])
+            self.assertEqual(10, cluster.leader().status()["log_format"])
             new, = (node for node in cluster.running if node.program == TICKETD)
             self.assert_same_answers(cluster.lead(new), expected)
             self.assertEqual(releases.LAST_FORMAT, new.status()["log_format"])
@@ -153,7 +152,7 @@ class RollingUpgrade(UpgradeTest):
 
     def test_a_member_that_is_far_behind_gets_a_snapshot_from_the_other_release(self):
         # A leader opens the connection for snapshots only after it has queued the first chunk.
-        # 1.3.0 writes such waiting frames in version 2 of the protocol.
+        # 2.0.0 writes such waiting frames in version 9 of the protocol.
         cluster = self.old_cluster("--db-size", 20)
         old = releases.last_program()
         with self.under_load(cluster):
@@ -169,7 +168,7 @@ class RollingUpgrade(UpgradeTest):
         self.assertEqual(0, away.stop())
         behind = cluster.leader().status()["last_index"]
         names = [f"{number:08}".encode().ljust(200, b"x") for number in range(500)]
-        with Pump(cluster, names, LAST_VERSION):
+        with Pump(cluster, names):
             wait_until(lambda: cluster.leader().status()["compacted_index"] > behind,
                        f"compaction past {behind}", 60)
         away.program = receiving_program
@@ -220,30 +219,18 @@ class Commands(UpgradeTest):
 
 
 class OlderPrograms(ProcessTest):
-    def assert_refused(self, node, version, kind):
-        with socket.create_connection((node.host, node.raft_port), 15 * SLOWDOWN) as old:
-            old.sendall(peer_client.frame(kind, b"", version))  # the header decides
-            refusal = read_frame(old)
-            # Every release can read version 2, and shows the message of this type of frame.
-            self.assertEqual(bytes([2, peer_client.REFUSED]), refusal[4:6])
-            self.assertIn(b"to 1.3.0", refusal)
-            self.assertEqual(b"", old.recv(1))
-
-    def test_an_older_member_or_command_is_told_which_release_to_go_through(self):
-        node = self.new_cluster(1)[1]
-        for version, kind in itertools.product(OLDER_VERSIONS, peer_client.FIRST_FRAMES):
-            with self.subTest(version=version, kind=kind):
-                self.assert_refused(node, version, kind)
-        self.assertEqual(1, ticket(node))
-
-    def test_a_node_logs_one_warning_about_a_connection_from_an_older_program(self):
+    def test_a_node_hangs_up_on_an_older_program_and_logs_the_release_to_go_through(self):
+        # The commands of 2.0.0 try version 9 after a dropped handshake, and give up on a refusal.
         for version, kind in zip(OLDER_VERSIONS, itertools.cycle(peer_client.FIRST_FRAMES)):
             node = self.new_cluster(1)[1]
             started = len(node.log.lines)
-            self.assert_refused(node, version, kind)
+            with socket.create_connection((node.host, node.raft_port), 15 * SLOWDOWN) as old:
+                old.sendall(peer_client.frame(kind, b"", version))  # the header decides
+                self.assertEqual(b"", old.recv(1))
+            self.assertEqual(1, ticket(node))
             self.assertEqual(0, node.stop())
             warning, = (line for line in node.log.lines[started:] if " warning " in line)
-            self.assertRegex(warning, f"version {version} .* to 1.3.0")
+            self.assertRegex(warning, f"version {version} .* to 2.0.0")
 
     def test_a_command_names_the_release_to_go_through_if_an_older_node_hangs_up(self):
         with socket.create_server(("127.0.0.1", 0)) as old_node:
@@ -256,7 +243,7 @@ class OlderPrograms(ProcessTest):
                                      "--request-timeout", 1000)
                 finally:
                     old_node.shutdown(socket.SHUT_RDWR)
-        self.assertEqual(1, self.assert_exit(1, answer).err.count("to 1.3.0"), answer)
+        self.assertEqual(1, self.assert_exit(1, answer).err.count("to 2.0.0"), answer)
 
 
 if __name__ == "__main__":

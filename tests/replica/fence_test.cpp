@@ -330,22 +330,18 @@ TEST_CASE_FIXTURE(FenceSites,
   CHECK(stop_of(kOld) == Stop::kEverything);
 }
 
-// --- Release 1.3.0 -------------------------------------------------------------------------------
+// --- Data of release 1.3.0 -----------------------------------------------------------------------
 
-TEST_CASE_FIXTURE(FenceSites, "a node without a mark counts as ahead, unless it is fenced") {
+TEST_CASE_FIXTURE(FenceSites, "a fenced node that shows no mark stops nobody") {
   const std::uint64_t copy = recover_learner({1'000});
   fence(kLearner).met(kOld, address_of(1), {.is_fenced = true});
   CHECK(stop_of(copy) == Stop::kNothing);
-  fence(kLearner).met(kOld, address_of(1), {});
-  CHECK(stop_of(copy) == Stop::kEverything);
 }
 
-TEST_CASE_FIXTURE(FenceSites,
-                  "a copy over which 1.3.0 has prevailed fences only once it has a mark") {
+TEST_CASE_FIXTURE(FenceSites, "a copy over which 1.3.0 has prevailed fences once it is met") {
   at(1).fence = {kOld, fence::OldVerdicts{.prevailed_over = {relative}}.as_marks()};
   reboot(kOld);
   world.run_for(kSecond);
-  fence(2).met(relative, "copy:1", {});
   CHECK(stop_of(kOld) == Stop::kNothing);
   fence(2).met(relative, "copy:1", {kSomeMark});
   CHECK(stop_of(kOld) == Stop::kEverything);

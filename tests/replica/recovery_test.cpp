@@ -170,7 +170,7 @@ TEST_CASE("a recovery with --forward 0 advances no sequence") {
 TEST_CASE("a recovery of old data writes the log format that has its acceptance") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   CHECK(node.recover(1).members.log_format() == raft::kOldestLogFormat);
-  CHECK(node.plan(0)->members.log_format() == fence::kDecisionsSince);
+  CHECK(node.plan(0)->members.log_format() == raft::kOldestWrittenLogFormat);
 }
 
 TEST_CASE("recovery advances all sequences, even if they do not fit into one entry") {

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "base/log/log_event.h"
-#include "services/series/encoding.h"
+#include "services/fence/state_machine.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -132,6 +132,24 @@ TEST_CASE("without space, old data stays as it is, and changes are refused with 
   CHECK(std::get<ticket::Done>(cluster.take(cluster.await_leader())).first == 2);
 }
 
+TEST_CASE("no entry of `keep` enters old data that cannot be upgraded yet") {
+  OldData cluster(kPreviousFormat);
+  for (const std::uint64_t id : {1U, 2U, 3U}) {
+    cluster.at(id).fence = {cluster.cluster_id, fence::OldVerdicts{"copy:1", 7}.as_marks(), true};
+    cluster.start(id, true);
+  }
+  cluster.world.run_for(2 * kSecond);
+  const net::ServiceCall call{fence::kServiceNumber, fence::encode_command({.keeps = 1})};
+  const std::uint64_t leader = cluster.elected();
+  const raft::Index last_index = cluster.at(leader).replica->node().last_index();
+  CHECK(contains(std::get<net::ErrorReply>(cluster.ask(leader, call)).message, "--db-size"));
+  CHECK(cluster.at(leader).replica->node().last_index() == last_index);
+  for (auto& [id, node] : cluster.nodes) node.disk->space_report().low = false;
+  cluster.world.run_for(kSecond);
+  CHECK(cluster.log_format(cluster.elected()) == raft::kOldestWrittenLogFormat);
+  CHECK(std::holds_alternative<net::DoneReply>(cluster.ask(cluster.elected(), call)));
+}
+
 TEST_CASE("one voter without space does not keep old data from being upgraded") {
   for (const std::uint64_t full : {1U, 2U, 3U}) {
     OldData cluster;
@@ -159,23 +177,6 @@ TEST_CASE("an upgrade activates the newer log format only if every member can re
   for (const std::uint64_t id : {1U, 2U, 3U})
     CHECK(cluster.log_format(id) == raft::kNewestLogFormat);
   CHECK(contains(std::get<net::DoneReply>(cluster.upgrade()).message, "already"));
-}
-
-TEST_CASE("no awaited numbers enter a log that the last release must read") {
-  MixedReleases cluster;
-  const std::vector<series::LastNumber> awaited{{"", 7, "7"}};
-  const auto is_refused = [&cluster](const series::Request& request) {
-    const net::ServiceCall call{series::kServiceNumber, series::encode(request), kSecond};
-    const auto reply = std::get<net::ServiceReply>(cluster.ask(cluster.await_leader(), call));
-    return contains(reply.reply, std::string(services::kNeedsNewerFormat));
-  };
-  for (const bool is_old : {true, false}) {
-    CHECK(is_refused(series::AwaitNumbers{"s", awaited}) == is_old);
-    CHECK(is_refused(series::EndRecoveryPause{"s", awaited}) == is_old);
-    CHECK_FALSE(is_refused(series::EndRecoveryPause{"s"}));
-    cluster.restart_with(3, raft::kNewestLogFormat);
-    REQUIRE(cluster.refusal().empty());
-  }
 }
 
 TEST_CASE("an upgrade is refused while a member is down, because its release is not certain") {

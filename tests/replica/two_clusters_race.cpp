@@ -40,6 +40,7 @@ Race::~Race() {
 /// The data of release 1.3.0 does not record its last change.
 void Race::upgrade_data() {
   note("the data has log format 10");
+  sites_.oldest_written_format = raft::kOldestWrittenLogFormat;
   for (auto& [id, node] : sites_.nodes) {
     node.disk->checkpoint(0);
     sites_.crash(id);
@@ -427,6 +428,7 @@ KeepRun& Race::keep(std::uint64_t cluster, bool has_forward, bool is_calm) {
     return random_.chance(1, request == "commit" ? 4 : 12) ? any_time() : 0;
   };
   script.loses_reply = [this, is_calm] { return !is_calm && random_.chance(1, 12); };
+  script.violated = [this](const std::string& property) { violate(property); };
   script.done = [=, this, before = clusters_](const Result<KeepPlan>& result) {
     note(name + (result ? " succeeds" : " fails: " + result.error().message));
     keep_ended(cluster, before, result);

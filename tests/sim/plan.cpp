@@ -181,10 +181,15 @@ void draw_times(const Plan& plan, Knobs& knobs) {
     knobs.upgrade_after = log_uniform(upgrades, 1'000'000, 60'000'000);
   }
   if (plan.faults.has(Fault::kUpgrades)) {
-    knobs.first_log_format = kFormatOfLastRelease;
-    if (upgrades.chance(1, 3)) {
+    // The last release has the oldest written format. That may also be the newest one, so most runs
+    // pretend that it is the one before. They then simulate the step to a new format.
+    if (stream(plan.seed, "releases").chance(5, 6)) {
+      raft.oldest_written_format = raft::kNewestLogFormat - 1;
+    }
+    knobs.first_log_format = raft.oldest_written_format;
+    if (raft.oldest_written_format == raft::kNewestLogFormat || upgrades.chance(1, 3)) {
       knobs.first_log_format = static_cast<raft::LogFormat>(
-          upgrades.between(raft::kOldestLogFormat, kFormatOfLastRelease - 1));
+          upgrades.between(raft::kOldestLogFormat, raft.oldest_written_format - 1));
     }
   }
 }

@@ -25,9 +25,6 @@ inline constexpr Micros kSecond = 1'000'000;
 /// The bandwidth of a link on which bytes take no time.
 inline constexpr std::uint64_t kUnlimited = UINT64_MAX;
 
-/// The newest log format that the last release reads.
-inline constexpr raft::LogFormat kFormatOfLastRelease = raft::kOldestWrittenLogFormat;
-
 /// Kinds of faults and disruptive requests. Each kind is on or off for a whole run.
 enum class Fault : unsigned {
   kLoss,        // messages are lost

@@ -7,28 +7,27 @@
 #include <vector>
 
 #include "store/lmdb/schema.h"
-#include "store/snapshot/snapshot_format.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::store::testing {
 namespace {
 
+constexpr raft::LogFormat kUnmarkedFormat = 10;
 constexpr services::LogPosition kLastChange{raft::Index(2), raft::Term(1)};
-constexpr services::LogPosition kLastEntry{raft::Index(3), raft::Term(2)};
 
 /// A take, followed by an election.
 raft::Entries log_after_election(raft::LogFormat format) {
   return {configuration_entry(1, 1, 3, format),
           take_entry(2, 1, {"a"}),
-          {kLastEntry.index, kLastEntry.term, raft::EntryType::kNoop, {}}};
+          {raft::Index(3), raft::Term(2), raft::EntryType::kNoop, {}}};
 }
 
 services::LogPosition mark_after_start(const DiskOptions& options) {
   return TestReplica(options).opened().applied.position.mark();
 }
 
-TEST_CASE("the mark survives a restart in any log format, unless the last release has run since") {
-  for (const raft::LogFormat format : {raft::kOldestWrittenLogFormat, raft::kNewestLogFormat}) {
+TEST_CASE("the mark survives a restart in any log format, unless release 1.3.0 has run since") {
+  for (const raft::LogFormat format : {kUnmarkedFormat, raft::kNewestLogFormat}) {
     const TemporaryDirectory directory;
     const DiskOptions options = small_options(directory.path());
     const raft::Entries log = log_after_election(format);
@@ -58,23 +57,20 @@ TEST_CASE("the mark survives a restart in any log format, unless the last releas
   }
 }
 
-TEST_CASE("a snapshot has the mark from log format 11 on, and otherwise counts as a change") {
-  for (const raft::LogFormat format : {raft::kOldestWrittenLogFormat, raft::kNewestLogFormat}) {
+TEST_CASE("a snapshot has the mark in any log format") {
+  for (const raft::LogFormat format : {kUnmarkedFormat, raft::kNewestLogFormat}) {
     const TemporaryDirectory from;
     const TemporaryDirectory to;
     TestReplica sender(small_options(from.path()));
     sender.append_and_apply(log_after_election(format));
     sender.checkpoint();
     const std::vector<raft::SnapshotChunk> chunks = sender.fetch_snapshot();
-    const bool has_mark = format >= kMarkedSnapshotsSince;
-    CHECK(chunks.at(0).data.view().at(8) == (has_mark ? 4 : 3));
-    const services::LogPosition expected = has_mark ? kLastChange : kLastEntry;
     {
       TestReplica receiver(small_options(to.path()));
       for (const raft::SnapshotChunk& chunk : chunks) receiver.stage(chunk);
-      CHECK(receiver.install(chunks.front().snapshot_id).value().position.mark() == expected);
+      CHECK(receiver.install(chunks.front().snapshot_id).value().position.mark() == kLastChange);
     }
-    CHECK(mark_after_start(small_options(to.path())) == expected);
+    CHECK(mark_after_start(small_options(to.path())) == kLastChange);
   }
 }
 

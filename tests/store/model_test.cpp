@@ -214,10 +214,7 @@ class DiskAndModel {
     }
     const Result<AppliedState> installed = receiver.install(chunks.front().snapshot_id);
     agree("the result of the installation", installed.ok());
-    StateAt expected = state_at(log_, chunks.front().snapshot_id.index);
-    if (expected.applied.configuration.configuration.log_format() < kMarkedSnapshotsSince) {
-      expected.applied.position.changed = {};
-    }
+    const StateAt expected = state_at(log_, chunks.front().snapshot_id.index);
     agree("the installed position", installed->position == expected.applied.position);
     agree("the installed configuration",
           installed->configuration == expected.applied.configuration);

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "services/ticket/records.h"
+#include "store/snapshot/backup_format.h"
 #include "tests/store/fixture.h"
 #include "tests/store/memory_file.h"
 
@@ -26,6 +27,18 @@ TEST_CASE(
   CHECK(error_of(5).find("format version 5, which is too new for this ticketd") !=
         std::string::npos);
   CHECK(error_of(0).find("no valid header") != std::string::npos);
+}
+
+TEST_CASE("a snapshot of version 3 has no mark, so its last entry counts as a change") {
+  MemoryFile file;
+  file.bytes() = read_text(TICKETD_SOURCE_DIR "/tests/process/backups/format-1");
+  const Result<BackupFile> backup = BackupFile::open(file);
+  REQUIRE(backup.ok());
+  const Result<SnapshotReader> reader = SnapshotReader::open(*backup, machines());
+  REQUIRE(reader.ok());
+  const services::Position& position = reader->header().state.position;
+  CHECK(position.index.value > 0);
+  CHECK(position.mark() == services::LogPosition{position.index, position.term});
 }
 
 TEST_CASE("a snapshot is refused if its records do not match the header") {

@@ -124,7 +124,8 @@ std::string snapshot() {
   header.state.position = {.index = raft::Index(42),
                            .term = raft::Term(5),
                            .time_us = 1'000'000,
-                           .counters = {2, 3, 4, 1'000'000}};
+                           .counters = {2, 3, 4, 1'000'000},
+                           .changed = {raft::Index(41), raft::Term(4)}};
   header.state.position.digest = machines().counters_hash(header.state.position);
   const RecordMap records = example_records();
   for (const auto& [key, value] : records) {

@@ -16,8 +16,7 @@ namespace {
 
 /// Returns `version` if it is supported, otherwise the newest version.
 std::uint8_t supported(std::uint8_t version) {
-  const bool is_older = version == kFirstProtocolVersion || version == kPreviousProtocolVersion;
-  return is_older ? version : kProtocolVersion;
+  return version == kQueuedFramesVersion ? version : kProtocolVersion;
 }
 
 void read(std::uint8_t version, FrameType type, std::string_view payload) {
@@ -34,8 +33,8 @@ void read(std::uint8_t version, FrameType type, std::string_view payload) {
   const Result<Frame> again = decode(type, bytes.substr(kHeaderBytes), version);
   ENSURE(again.ok());
   ENSURE(*again == *frame);
-  // Each frame has only one encoding, apart from the placeholders of an earlier version.
-  if (version == kProtocolVersion) ENSURE_EQ(bytes.substr(kHeaderBytes), payload);
+  // Each frame has only one encoding.
+  ENSURE_EQ(bytes.substr(kHeaderBytes), payload);
 }
 
 }  // namespace

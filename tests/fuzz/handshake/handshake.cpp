@@ -24,9 +24,7 @@ namespace {
 void correct_checksums(std::string& bytes) {
   for (std::size_t at = 0; at + kHeaderBytes <= bytes.size();) {
     char& written = bytes[at + kVersionOffset];
-    if (written != kFirstProtocolVersion && written != kPreviousProtocolVersion) {
-      written = kProtocolVersion;
-    }
+    if (written != kQueuedFramesVersion) written = kProtocolVersion;
     ByteReader in(std::string_view(bytes).substr(at + kVersionOffset));
     const std::uint8_t version = in.u8();
     const std::uint8_t type = in.u8();

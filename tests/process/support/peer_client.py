@@ -13,7 +13,7 @@ _VERSION_HEADER = Path(__file__).parents[3] / "net/wire/protocol_version.h"
 VERSION = int(re.search(r" kProtocolVersion = (\d+);", _VERSION_HEADER.read_text("utf-8"))[1])
 
 _MAGIC = b"tktd"
-_HELLO, _CLIENT_HELLO, REFUSED, _PROBE, _REQUEST = 0x01, 0x02, 0x04, 0x05, 0x30
+_HELLO, _CLIENT_HELLO, _PROBE, _REQUEST = 0x01, 0x02, 0x05, 0x30
 FIRST_FRAMES = (_HELLO, _CLIENT_HELLO, _PROBE)
 _HEADER = struct.Struct("<4sBBHIQ")
 _CHANGE_CALL, _LEAVE_CALL, _CHANGE_REPLY, _TAKE = 1, 8, 1, 1
@@ -79,12 +79,12 @@ def varint(number):
     return bytes([*encoded, number])
 
 
-def take_request(request_id, name, version):
+def take_request(request_id, name):
     count, no_key, no_highest, timeout_us = varint(1), varint(0), varint(0), varint(5_000_000)
-    no_user = varint(0) if version >= 10 else b""
+    no_user = varint(0)
     call = (bytes([_TAKE]) + varint(len(name)) + name + count + no_key + no_highest + no_user +
             timeout_us)
-    return frame(_REQUEST, varint(request_id) + bytes([_CHANGE_CALL]) + call, version)
+    return frame(_REQUEST, varint(request_id) + bytes([_CHANGE_CALL]) + call)
 
 
 def announce_leaving(node):
@@ -103,11 +103,9 @@ class Pump:
     # Keeps every request id in one byte.
     WINDOW = 127
 
-    def __init__(self, cluster, names, version=VERSION):
+    def __init__(self, cluster, names):
         self._nodes = list(cluster.nodes.values())
-        self._hello = frame(_CLIENT_HELLO, b"\0", version)
-        self._frames = [take_request(number % 128, name, version)
-                        for number, name in enumerate(names)]
+        self._frames = [take_request(number % 128, name) for number, name in enumerate(names)]
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self.taken = 0
@@ -143,7 +141,7 @@ class Pump:
     def _converse(self, connection):
         """Sends requests until the server refuses one or closes the connection."""
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection.sendall(self._hello)
+        connection.sendall(CLIENT_HELLO)
         buffer, under_way, position, welcome = bytearray(), 0, 0, False
         while not self._stopping.is_set():
             if welcome and under_way <= self.WINDOW // 2:

@@ -22,7 +22,7 @@ struct Batched {
 struct RequestQueue : Proposer::Queue {
   Batched next_group(std::uint64_t stamp_us, KeyLimits limits) {
     Group group = Proposer::Queue::next_group();
-    const Batch& batch = builder.build(group, stamp_us, limits, raft::kOldestWrittenLogFormat);
+    const Batch& batch = builder.build(group, stamp_us, limits);
     return {batch, std::move(group.waiters)};
   }
 

@@ -31,7 +31,7 @@ class Alone : public services::Host {
   bool leads() const override { return true; }
   const services::StateStore& state() const override { return state_; }
   services::StateStore& writable_state() { return state_; }
-  raft::LogFormat log_format() const override { return format; }
+  raft::LogFormat log_format() const override { return raft::kNewestLogFormat; }
   std::string why_closed() const override { return {}; }
   bool has_disk_backlog() const override { return false; }
   bool is_disk_busy() const override { return false; }
@@ -59,7 +59,6 @@ class Alone : public services::Host {
   }
 
   raft::Time clock{};
-  raft::LogFormat format = raft::kNewestLogFormat;
   raft::Index announced{};
   std::string why_full;
   /// Test hook that is called while a range of records is being read from the disk.

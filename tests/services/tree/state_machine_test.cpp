@@ -289,11 +289,12 @@ Totals recovered(const std::string& first, std::uint64_t now_ms,
 }
 
 TEST_CASE("a recovery passes the zxids and session ids of other data, even if its clock is fast") {
+  constexpr raft::LogFormat kBefore = raft::kZxidsFromClockSince - 1;
   for (const std::string& first : {first_entry(0, kFoundedMs), encode_batch(0, kFoundedMs, {})}) {
     for (const std::uint64_t ahead_ms : {0U, 86'400'000U}) {
       Nodes there;
       apply_entry(there, first);
-      for (const auto& entry : StateMachine().recovery({}, {0, kFoundedMs + ahead_ms})) {
+      for (const auto& entry : StateMachine().recovery({}, {0, kFoundedMs + ahead_ms, kBefore})) {
         apply_entry(there, entry);
       }
       Totals theirs = there.totals();
@@ -344,7 +345,7 @@ TEST_CASE("a recovery ends more sessions than fit into one entry") {
   nodes.apply(std::vector<Operation>(2'500, Open{std::string(kPasswordBytes, 'p'), 10'000}));
   const auto sessions = nodes.state.list({std::string(kSessionsPrefix), "", 10'000});
   const std::vector<std::string> entries = StateMachine().recovery(sessions, {});
-  CHECK(entries.size() > 1);
+  CHECK(entries.size() > 2);  // the first one only creates the tree
   for (const std::string& entry : entries) nodes.apply(decode_batch(entry).value().operations);
   CHECK(nodes.totals().sessions == 0);
   CHECK(nodes.fault() == "");

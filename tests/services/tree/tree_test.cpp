@@ -68,17 +68,12 @@ TEST_CASE("an idle leader writes the time into its log only while a node has a t
 
 TEST_CASE("the leader closes a session at once, or step by step if it has many ephemeral nodes") {
   struct Case {
-    raft::LogFormat format;
     std::uint32_t nodes;
     std::uint32_t step;
   };
-  for (const auto& [format, nodes, step] : {
-           Case{raft::kSmallStepsSince - 1, 3 * kEphemeralsPerEntry, kEphemeralsPerEntry},
-           Case{raft::kSmallStepsSince, kEphemeralsPerEntry, kEphemeralsPerEntry},
-           Case{raft::kSmallStepsSince, 2 * kEphemeralsPerEntry, kEphemeralsPerStep},
-       }) {
+  for (const auto& [nodes, step] : {Case{kEphemeralsPerEntry, kEphemeralsPerEntry},
+                                    Case{2 * kEphemeralsPerEntry, kEphemeralsPerStep}}) {
     Used used;
-    used.host.format = format;
     const std::uint64_t session = used.open();
     const Change lock = Create{"/lock-", "", {}, Node::Kind::kEphemeral, true, 0};
     const std::vector<Change> locks(kEphemeralsPerEntry, lock);

@@ -112,10 +112,13 @@ BUGS = (
     Bug("old-format-written", "a leader that cannot upgrade old data writes commands into it", (
         Edit("replica/members/format_upgrades.cpp", "  if (!has_unwritten_format()) return {};\n",
              "  if (context_.host.leads()) return {};\n"),), test="test_replica"),
-    Bug("new-command-in-the-last-format",
-        "a leader writes a command that stops all members of the last release", (
-        Edit("services/ticket/issuer.cpp", "options_.key_limits, host().log_format());",
-             "options_.key_limits, raft::kNewestLogFormat);"),), mix("upgrades,stops")),
+    Bug("keep-writes-an-old-format", "an entry of `keep` enters data that is not upgraded yet", (
+        Edit("replica/replica_host.cpp",
+             "upgrades_.why_unwritable(); !old.empty()) {\n", "std::string(); !old.empty()) {\n"),),
+        test="test_replica"),
+    Bug("queued-frames-refused", "the Raft messages that 2.0.0 has queued close the connection", (
+        Edit("net/wire/frame_decoder.cpp", "(is_raft(type) || type == FrameType::kRefused)",
+             "type == FrameType::kRefused"),), test="test_net"),
     Bug("old-data-skips-the-last-format",
         "a leader on old data activates a format that stops all members of the last release", (
         Edit("replica/members/format_upgrades.cpp",

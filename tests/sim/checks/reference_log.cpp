@@ -5,24 +5,9 @@
 
 #include "replica/services.h"
 #include "services/series/state_machine.h"
-#include "services/tree/state_machine.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
-
-namespace {
-
-/// Returns the log format that has added the command's form, if the last release lacks that form.
-/// Simulated members of that release have today's decoders, so each new form needs a line here.
-raft::LogFormat format_needed_by(const services::Command& command) {
-  const auto* tickets = dynamic_cast<const ticket::BatchCommand*>(&command);
-  if (tickets != nullptr && tickets->batch().keys_have_users) return raft::kUsersOfKeysSince;
-  const auto* nodes = dynamic_cast<const tree::BatchCommand*>(&command);
-  if (nodes != nullptr && nodes->batch().small_steps) return raft::kSmallStepsSince;
-  return raft::kOldestLogFormat;
-}
-
-}  // namespace
 
 std::optional<std::string> ReferenceLog::Records::find(std::string_view key) {
   const auto found = records_.find(key);
@@ -93,10 +78,6 @@ const std::vector<ExecutedRequest>& ReferenceLog::append(const raft::Entry& entr
   command_.reset();
   if (entry.type == raft::EntryType::kCommand) {
     apply(entry);
-    const raft::LogFormat active = configurations_.back().configuration.log_format();
-    require(format_needed_by(*command_) <= active, "entry ", entry.index,
-            " would stop the members of the last release: it needs log format ",
-            format_needed_by(*command_), ", but ", active, " is active");
   } else {
     state_store_.apply(entry.index, entry.term, nullptr);
   }

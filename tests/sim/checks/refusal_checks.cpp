@@ -44,7 +44,7 @@ void RefusalChecks::check_part(const Process& process, std::string_view what, Re
   const ReferenceLog& log = simulation_.oracle.reference;
   const bool lacks_upgrade =
       space_was_low_at_ &&
-      log.configuration(log.last()).configuration.log_format() < kFormatOfLastRelease;
+      log.configuration(log.last()).configuration.log_format() < knobs.raft.oldest_written_format;
   if (is(kBusy) && (traits.may_be_busy || lacks_upgrade)) return;
   if (refusal == nullptr && traits.may_be_unknown) return;
   // At a far member, the last attempt may have less time left than a round trip.

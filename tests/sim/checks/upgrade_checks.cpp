@@ -35,15 +35,16 @@ void UpgradeChecks::heard(const Process& listener, raft::MemberId sender,
 }
 
 void UpgradeChecks::saving(const Process& process, const raft::Entry& entry) const {
+  const raft::LogFormat oldest_written = simulation_.knobs.raft.oldest_written_format;
   const bool is_old_data = entry.index == raft::Index(1);
-  if (simulation_.knobs.first_log_format >= kFormatOfLastRelease || is_old_data ||
+  if (simulation_.knobs.first_log_format >= oldest_written || is_old_data ||
       entry.type == raft::EntryType::kNoop) {
     return;
   }
   const raft::LogFormat format = entry.type == raft::EntryType::kConfiguration
                                      ? entry.payload.configuration().log_format()
                                      : process.durable().newest_configuration().log_format();
-  require(format >= kFormatOfLastRelease, "process ", process.index(), " saves entry ", entry.index,
+  require(format >= oldest_written, "process ", process.index(), " saves entry ", entry.index,
           " in log format ", format);
 }
 
@@ -58,7 +59,8 @@ void UpgradeChecks::observed(const Process& process) {
   const bool leads = process.replica().leads();
   const raft::Configuration& members = process.replica().node().configuration().configuration;
   const raft::LogFormat format = members.log_format();
-  if (last.leads && leads && format > last.format && format > kFormatOfLastRelease) {
+  const bool needs_wait = format > simulation_.knobs.raft.oldest_written_format;
+  if (last.leads && leads && format > last.format && needs_wait) {
     ++simulation_.statistics.upgrades;
     for (const raft::Member& member : members.members()) {
       require(member.id == process.durable().member() || last.newest_formats[member.id] >= format,

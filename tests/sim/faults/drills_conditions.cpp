@@ -239,7 +239,7 @@ Condition Drills::leader_is_dead() {
 }
 
 /// A voter meets another cluster with the same data, whose changes are accepted later. The
-/// acceptance comes in a report, because the last release's log format has no entry for it.
+/// acceptance comes in a report, because `keep` would also move the numbers.
 Condition Drills::other_cluster_is_met() {
   Process* voter = nullptr;
   while (voter == nullptr || !configuration().is_voter(voter->durable().member())) {

@@ -355,7 +355,7 @@ void Operators::upgrade() {
 /// Picks a random release that can read the disk, or the newest release if the faults have ended.
 void Operators::choose_release(Process& process) {
   if (!simulation_.plan.faults.has(Fault::kUpgrades)) return;
-  const raft::LogFormat earlier = kFormatOfLastRelease;
+  const raft::LogFormat earlier = simulation_.knobs.raft.oldest_written_format;
   const bool may_go_back =
       !simulation_.healed() && process.durable().newest_configuration().log_format() <= earlier;
   process.set_release(may_go_back && random_.chance(1, 3) ? earlier : raft::kNewestLogFormat);

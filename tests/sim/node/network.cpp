@@ -15,11 +15,6 @@ namespace {
 /// Delay between clients and nodes.
 constexpr Micros kClientDelay = 200;
 
-std::uint8_t protocol_of(const Process& process) {
-  const bool is_upgraded = process.newest_format() == raft::kNewestLogFormat;
-  return is_upgraded ? net::kProtocolVersion : net::kPreviousProtocolVersion;
-}
-
 }  // namespace
 
 Network::Network(Simulation& simulation)
@@ -46,7 +41,6 @@ std::optional<SessionId> Network::dial(Process& dialer, const std::string& addre
     session->listener = process->index();
     session->listener_life = process->life();
     session->to = to;
-    session->version = std::min(protocol_of(dialer), protocol_of(*process));
     return add(std::move(session));
   }
   return std::nullopt;
@@ -336,7 +330,6 @@ SessionId Network::client_call(Process& listener, const net::Call& call, Micros 
   session->listener_life = listener.life();
   session->control.expect(net::Expected::kRequests);
   session->answers.expect(net::Expected::kResponses);
-  session->version = protocol_of(listener);
   session->reply = std::move(done);
   session->open = listener.up();
   const SessionId id = add(std::move(session));

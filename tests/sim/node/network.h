@@ -16,7 +16,6 @@
 #include "net/wire/codec.h"
 #include "net/wire/frame_decoder.h"
 #include "net/wire/message.h"
-#include "net/wire/protocol_version.h"
 #include "tests/sim/plan.h"
 
 namespace ticketd::sim {
@@ -35,8 +34,6 @@ struct Session {
   std::uint32_t dialer = 0, dialer_life = 0;
   std::uint32_t listener = 0, listener_life = 0;
   raft::MemberId from, to;
-  /// The previous version if either end runs the last release.
-  std::uint8_t version = net::kProtocolVersion;
   bool open = true;
   /// True once the listener has received a request on this connection.
   bool request_received = false;
@@ -109,7 +106,7 @@ class Network {
   template <class Message>
   void send(SessionId id, Lane lane, const Message& message, bool may_repeat) {
     const std::uint32_t slot = take_slot(id, lane);
-    net::encode(message, flights_[slot].bytes, sessions_[id]->version);
+    net::encode(message, flights_[slot].bytes);
     dispatch(slot, may_repeat);
   }
   void send_encoded(SessionId id, Lane lane, std::string_view frame, bool may_repeat);

@@ -327,10 +327,6 @@ void SimulatedTransport::call(raft::MemberId to, net::Call call, raft::Micros ti
   if (link == nullptr || closed_ || link->state != Link::State::kReady) {
     return fail_later(std::move(done), net::CallFailure::kNotSent);
   }
-  const std::uint8_t version = simulation_.network.session(link->session).version;
-  if (auto refusal = net::refusal_if_too_new(call, version, link->peer.address)) {
-    return fail_later(std::move(done), net::Reply(*std::move(refusal)));
-  }
   simulation_.statistics.forwarded += !std::holds_alternative<net::StatusCall>(call);
   if (const auto* forward = std::get_if<net::ForwardCall>(&call)) {
     simulation_.statistics.repeated += forward->id.number <= last_number_;
