@@ -27,7 +27,6 @@ x-node: &node
     TICKETD_ACCESS: /key/access
     # Clients outside of Compose's network could not follow a redirect to the leader.
     TICKETD_REDIRECT: proxy
-    # Without --build, the image may be that of 1.3.0, whose empty nodes would start a cluster.
     TICKETD_FOUND: "no"
   read_only: true
   restart: unless-stopped

@@ -63,10 +63,6 @@ final class TicketdClient
     ) {
         if (!$nodes) {
             $urls = getenv('TICKETD_NODES');
-            if (!$urls && (string) getenv('NODES') !== '') {
-                throw new InvalidArgumentException(
-                    "NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes");
-            }
             $this->nodes = explode(',', $urls ?: self::DEFAULT_URL);
             $this->source = $urls
                 ? ' (the nodes come from TICKETD_NODES)' : ' (TICKETD_NODES is not set)';

@@ -42,7 +42,9 @@ Configuration::Configuration(const RunCommand& command, ReadAgain read_again)
       has_access_file_(!command.node.security.access.empty()) {}
 
 Status Configuration::check_protection(const server::NodeOptions& node) const {
-  if (!stays_on_loopback_ && !may_face_network(node.security)) return unprotected(host_, node);
+  if (!stays_on_loopback_ && !may_face_network(node.security)) {
+    return unprotected(host_, node.security);
+  }
   if (has_access_file_ || node.security.access.empty()) return {};
   // A node keeps its old rules and keys while a new file is wrong. Its client ports or its peer
   // port would stay open, although its options say that it is closed.

@@ -145,9 +145,7 @@ std::optional<std::uint64_t> forward_of(Values& values) {
       "                   whatever was lost. Ids then have 16 digits, and that cannot be undone.\n"
       "                   Add --floor LIST with the last id of each narrow column, such as INT.\n"
       "  --forward N      adds the whole number N. Ids repeat if a sequence has moved further.\n"
-      "With either, it first shows which limits ids would cross, and asks unless it has --yes.\n"
-      "If you upgrade from 1.3.0, replace `auto` and add the option in scripts and runbooks: see\n"
-      "\"Give recover and restore a --forward\" in CHANGELOG.md");
+      "With either, it first shows which limits ids would cross, and asks unless it has --yes.");
   return 0;
 }
 

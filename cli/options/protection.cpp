@@ -56,7 +56,7 @@ Status check_protection(const server::NodeOptions& node, const Surroundings& sur
   const auto faces_network = [&] {
     return !stays_on_loopback(node.host, surroundings.addresses_of);
   };
-  if (!may_face_network(security) && faces_network()) return unprotected(node.host, node);
+  if (!may_face_network(security) && faces_network()) return unprotected(node.host, security);
   if (!security.access.empty() && security.peer_tls != server::Tls::kRequire) {
     return open_peer_port(security);
   }
@@ -77,8 +77,7 @@ bool may_face_network(const server::SecurityOptions& security) {
          (security.peer_tls == server::Tls::kRequire && !security.access.empty());
 }
 
-Error unprotected(const std::string& host, const server::NodeOptions& node) {
-  const server::SecurityOptions& security = node.security;
+Error unprotected(const std::string& host, const server::SecurityOptions& security) {
   std::string missing;
   std::string commands;
   std::string options;
@@ -105,13 +104,8 @@ Error unprotected(const std::string& host, const server::NodeOptions& node) {
   text += formatted("start every node with the same files, and with:\n {}\n\n", options);
   text +=
       "To leave it open, use --open-access instead. That makes everybody an admin: any client\n"
-      "can then void invoices and destroy the cluster.\n\n"
-      "To upgrade a cluster, do not use --open-access. While it still runs 1.3.0, switch its\n"
-      "peer port to TLS, and install an access file. This line of the file keeps clients\n"
-      "without a token working:\n  * - take read lock observe tree";
-  // Without a list, 1.3.0 gives two more permissions to clients on other machines.
-  if (node.cluster.empty()) text += " advance delete";
-  return Error{text + "\nSee docs/operating/upgrading.md#close-the-cluster"};
+      "can then void invoices and destroy the cluster.";
+  return Error{text};
 }
 
 }  // namespace ticketd::cli

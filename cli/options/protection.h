@@ -24,6 +24,6 @@ bool may_face_network(const server::SecurityOptions& security);
 
 /// Returns the error for a node that listens beyond loopback on `host`, although its options do not
 /// allow that. The first line makes sense alone. The other lines have the commands to type.
-Error unprotected(const std::string& host, const server::NodeOptions& node);
+Error unprotected(const std::string& host, const server::SecurityOptions& security);
 
 }  // namespace ticketd::cli

@@ -45,9 +45,6 @@ func (c *Config) complete() error {
 		urls := os.Getenv("TICKETD_NODES")
 		c.source = " (the nodes come from TICKETD_NODES)"
 		if urls == "" {
-			if os.Getenv("NODES") != "" { // if it is meant for us, the default may be another cluster
-				return invalid("NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes")
-			}
 			urls, c.source = defaultURL, " (TICKETD_NODES is not set)"
 		}
 		c.Nodes = strings.Split(urls, ",")

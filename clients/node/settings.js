@@ -20,9 +20,6 @@ function clusterOf(options) {
 function defaultNodes() {
   const { env } = process;
   if (env.TICKETD_NODES) return [env.TICKETD_NODES, " (the nodes come from TICKETD_NODES)"];
-  if (env.NODES) { // if it is meant for us, the default may be the wrong cluster
-    throw new TypeError("NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes");
-  }
   return [DEFAULT_URL, " (TICKETD_NODES is not set)"];
 }
 

@@ -37,9 +37,7 @@ class SeriesPlugin : public Plugin {
       cluster.permissions.emplace_back("lock");
     }
     if (is_chosen()) enlarge_database(run, cluster.options);
-    if (operations_.upgrade_from.empty()) return;
-    cluster.program = install(operations_.upgrade_from, run);
-    std::erase(cluster.first_start, "--at-once");  // 1.3.0 lacks this option, and never waits
+    if (!operations_.upgrade_from.empty()) cluster.program = install(operations_.upgrade_from, run);
   }
 
   std::unique_ptr<Clients> make_clients(const ClientSetup& setup) override {

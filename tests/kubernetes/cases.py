@@ -86,14 +86,13 @@ def upgrade(namespace):
     subprocess.run(f"git -C '{ROOT}' archive --prefix {RELEASE}/ {RELEASE}:contrib/helm/ticketd "
                    "| tar -x", shell=True, check=True)
     run(f"helm install tickets ./{RELEASE} --wait "
-        f"--set 'image.tag={RELEASE},users.auditor=read:inv*,users.monitoring='")
+        f"--set 'image.tag={RELEASE},users.auditor=read:inv*,users.monitoring=,newCluster=true'")
+    run(f"helm upgrade tickets ./{RELEASE} --reuse-values --wait --set newCluster=false")
     run("kubectl exec tickets-0 -- ticketd version")
     access = secret("access")
     with Application(namespace) as application:
         heading("To the new chart with only the released chart's values, and back")
-        reuse = "helm upgrade tickets contrib/helm/ticketd --reuse-values --wait"
-        assert "--set newCluster=false" in run(reuse, fails=True)
-        run(f"{reuse} --set newCluster=false")
+        run("helm upgrade tickets contrib/helm/ticketd --reuse-values --wait")
         assert secret("access") == access, "the users have changed"
         run("helm rollback tickets --wait")
         application.check()

@@ -74,7 +74,7 @@ class OneNode(ProcessTest):
         node.options.remove("--open-access")
         message = ticketd(*node.command_line("start", "--id", 1), under=node.under).err
         self.assertRegex(message, "--open-access instead. That makes everybody an admin")
-        *commands, options, _ = indented_lines(message)
+        *commands, options = indented_lines(message)
         self.run_in_shell(*commands)
         node.start(*options.split())
         token = (self.directory / "app.token").read_text("ascii").splitlines()[0]
@@ -149,11 +149,11 @@ class SeveralMachines(ProcessTest):
         self.key.write_text(ticketd("key").out, "ascii")
         self.settings = {}
 
-    def add_nodes(self, program):
+    def add_nodes(self):
         for host in self.network.hosts:
             node = self.cluster.add(host, host=self.network.address(host),
                                     under=self.network.under(host))
-            node.program, node.security = program, ["--config", self.file]
+            node.security = ["--config", self.file]
         return list(self.cluster.nodes.values())
 
     def configure(self, **changes):
@@ -169,20 +169,6 @@ class SeveralMachines(ProcessTest):
         first.start()
         for node in others:
             node.join(first)
-
-    def start_by_list(self):
-        nodes = self.cluster.nodes.values()
-        # 1.3.0 needs open_access only while it founds the cluster.
-        self.configure(cluster=",".join(node.peer for node in nodes), found="yes",
-                       open_access="yes")
-        for node in nodes:
-            node.rejoin(wait=False)
-        for node in nodes:
-            node.wait_line("serving: ")
-            wait_until(lambda node=node: status_of(node, "GET", "readyz") == 200, "an open cluster")
-        self.configure(found="no", open_access=None)
-        for node in nodes:
-            node.wait_line("open_access = .*applied")
 
     def switch_to_tls(self, load):
         def is_settled():
@@ -201,44 +187,6 @@ class SeveralMachines(ProcessTest):
             wait_until(lambda node=node: node.ticketd("status", "--check").code == 0,
                        "a healthy cluster")
             load.wait_done(scaled(100))
-
-    def permissions(self):
-        """Returns which requests a client without a token may send."""
-        node = self.cluster.leader()
-        requests = (("POST", "seq/a"), ("GET", "seq/a"), ("PUT", "seq/a", "-d", 2**40),
-                    ("POST", "lock/a?owner=me&ttl_ms=600000"), ("GET", "metrics"),
-                    ("PUT", "series/s"), ("DELETE", "series/s"))
-        return {request[:2]: status_of(node, *request) not in (401, 403) for request in requests}
-
-    def assert_upgrades(self, begin):
-        self.configure()
-        nodes = self.add_nodes(releases.last_program())
-        begin()
-        permissions = self.permissions()
-        refusal = self.assert_exit(2, ticketd(*nodes[0].command_line()), REFUSAL).err
-        self.assertIn("docs/operating/upgrading.md#close-the-cluster", refusal)
-        everybody = indented_lines(refusal)[-1]
-        self.assertIn(everybody + "`", (ROOT / "docs/operating/upgrading.md").read_text("utf-8"))
-        with Load(nodes, clients=4) as load:
-            self.switch_to_tls(load)
-            self.access.write_text(everybody + "\n", "ascii")
-            self.configure(access=self.access)
-            reload(self.access, *nodes)
-            load.wait_done(scaled(100))
-            self.assertEqual({}, load.reasons())
-            self.upgrade(load)
-        self.assertEqual([], load.violations())
-        self.assertNotRegex(str(load.reasons()), "40[13]")
-        self.assertEqual(permissions, self.permissions())
-        self.assert_exit(1, ticketd("next", "--peer", nodes[0].peer), "--cluster-key")
-
-    @tier("gate")
-    def test_a_cluster_with_a_list_is_closed_on_the_last_release_and_then_upgraded(self):
-        self.assert_upgrades(self.start_by_list)
-
-    @tier("gate")
-    def test_a_cluster_without_a_list_is_closed_on_the_last_release_and_then_upgraded(self):
-        self.assert_upgrades(self.start_and_join)
 
     @tier("gate")
     def test_a_cluster_on_loopback_with_an_access_file_gets_a_key_and_is_then_upgraded(self):
@@ -262,7 +210,7 @@ class SeveralMachines(ProcessTest):
 
     def test_an_open_cluster_is_closed_while_it_runs_and_no_reload_opens_it_by_accident(self):
         self.configure(open_access="yes")
-        nodes = self.add_nodes(TICKETD)
+        nodes = self.add_nodes()
         self.start_and_join()
         with Load(nodes, clients=4) as load:
             self.switch_to_tls(load)

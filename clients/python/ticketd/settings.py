@@ -25,8 +25,6 @@ def _default_nodes() -> tuple[str, str]:
     """Returns the URLs, and a note on their source for messages."""
     if urls := os.environ.get("TICKETD_NODES"):
         return urls, " (the nodes come from TICKETD_NODES)"
-    if os.environ.get("NODES"):  # if it is meant for us, the default may be the wrong cluster
-        raise ValueError("NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes")
     return DEFAULT_URL, " (TICKETD_NODES is not set)"
 
 

@@ -252,7 +252,7 @@ def main():
     if not TICKETD.exists():
         sys.exit(f"{TICKETD} does not exist: build it, or set TICKETD")
     # The developer's own settings must not reach the clients of a test.
-    for name in ("NODES", "TICKETD_NODES", "TICKETD_RETRY_SECONDS"):
+    for name in ("TICKETD_NODES", "TICKETD_RETRY_SECONDS"):
         os.environ.pop(name, None)
     # Nodes beyond loopback refuse to keep their data in memory, where Debian 13 has /tmp.
     if isolation.is_in_memory(tempfile.gettempdir()):

@@ -72,7 +72,6 @@ volumeMounts:
 
 {{/* The further options of a node. The variable POD must have the name of its pod. */}}
 {{- define "ticketd.nodeEnv" -}}
-{{- /* `image.tag` may name 1.3.0, whose empty nodes start a cluster unless `found` is no. */}}
 {{- $options := dict "host" "::" "found" "no" "access" "/etc/ticketd/access" "db-size" .Values.dbSize "shutdown-delay" "5s" "redirect" "proxy" }}
 {{- $_ := set $options "advertise" (printf "$(POD).%s-peers" .Release.Name) }}
 {{- if or .Values.tlsSecret (not .Values.existingSecret) }}
