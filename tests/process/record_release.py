@@ -115,7 +115,7 @@ def record_users(program, directory, expected):
 
 
 def record_fence(program, directory, expected):
-    """A learner that lacks the last invoice is recovered beside its voter's data. Then they meet."""
+    """A learner that lacks the last invoice is recovered beside its voter, and meets it."""
     cluster = Cluster("--db-size", 10)
     replaced = add_node(cluster, 1, program, directory / "replaced").start()
     replacement = add_node(cluster, 2, program, directory / "replacement")

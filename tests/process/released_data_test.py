@@ -237,7 +237,7 @@ class Disasters(DataTest):
             releases.unpack(*recording, cluster.directory)
             node = cluster.add(4 if command[0] == "restore" else 2)
             # Without a terminal and without --yes, the command ends after its preview.
-            preview = ticketd(*node.command_line(*command, "--forward", "clock"),
+            preview = ticketd(*node.command_line(*command, "--forward", FORWARD),
                               cwd=cluster.directory).err
             self.assertIn("Every sequence moves forward", preview)
             self.assertEqual(recording != ("11dd796", "cluster"),

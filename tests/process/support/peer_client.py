@@ -13,7 +13,7 @@ _VERSION_HEADER = Path(__file__).parents[3] / "net/wire/protocol_version.h"
 VERSION = int(re.search(r" kProtocolVersion = (\d+);", _VERSION_HEADER.read_text("utf-8"))[1])
 
 _MAGIC = b"tktd"
-_HELLO, _CLIENT_HELLO, _PROBE, _REQUEST = 0x01, 0x02, 0x05, 0x30
+_HELLO, _CLIENT_HELLO, _REFUSED, _PROBE, _REQUEST = 0x01, 0x02, 0x04, 0x05, 0x30
 FIRST_FRAMES = (_HELLO, _CLIENT_HELLO, _PROBE)
 _HEADER = struct.Struct("<4sBBHIQ")
 _CHANGE_CALL, _LEAVE_CALL, _CHANGE_REPLY, _TAKE = 1, 8, 1, 1
@@ -156,7 +156,7 @@ class Pump:
             buffer += data
             for kind, payload in _frames_of(buffer):
                 if not welcome:
-                    if kind == REFUSED:
+                    if kind == _REFUSED:
                         return
                     welcome = True
                     continue

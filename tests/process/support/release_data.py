@@ -202,7 +202,7 @@ def read_tree(client, paths=(*LASTING_PATHS, EPHEMERAL_PATH)):
 # --- Idempotency keys of users --------------------------------------------------------------------
 
 def add_users(node, file):
-    """Gives a node that is not running an access file. Only the users' names are part of the data."""
+    """Gives a stopped node an access file. Only the users' names are part of the data."""
     users = Users(file, ann="take", bob="take")
     users.write("take observe", ann="take", bob="take")
     node.options += ["--access", file]
@@ -211,8 +211,9 @@ def add_users(node, file):
 
 def take_as_each_user(node, users, names=("ann", "", "bob")):
     """Returns the number that each user gets for the same key. The empty name is no user."""
+    key = "Idempotency-Key: k"
     with Connection(node.http_endpoint) as connection:
-        return {name: connection.post("/seq/keyed", [*users.bearer(name), "Idempotency-Key: k"]).text
+        return {name: connection.post("/seq/keyed", [*users.bearer(name), key]).text
                 for name in names}
 
 
