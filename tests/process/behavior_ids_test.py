@@ -6,7 +6,7 @@ import itertools
 import json
 from urllib.parse import quote
 
-from support.behavior import NAME, Rows, ids, parameters_of, refusal, row
+from support.behavior import NAME, NEWEST, Rows, ids, parameters_of, refusal, row
 from support.harness import main, wait_until
 from support.http_client import curl
 from support.relay import Gate, Relay
@@ -105,7 +105,7 @@ class Callers(IdRows):
         self.assertEqual([11, "unavailable", "unavailable"], [each.outcome() for each in calls])
         self.assertEqual(12, sequence.next())
 
-    @row()
+    @row(also=NEWEST)
     def test_concurrent_callers_get_ascending_ids_once(self):
         for cache in (0, 1, 50):
             sequence = self.client().sequence("a", cache=cache)

@@ -8,7 +8,7 @@ import subprocess
 import threading
 from urllib.parse import unquote, urlsplit
 
-from support.behavior import Rows, document, issued, parameters_of, refusal, row
+from support.behavior import NEWEST, Rows, document, issued, parameters_of, refusal, row
 from support.harness import main, wait_until
 from support.http_client import curl
 from support.relay import Relay
@@ -47,7 +47,7 @@ class Takes(Rows):
         return [tuple(map(each.get, fields))
                 for each in self.ask("GET", "series", name, f"/numbers{query}", node)["numbers"]]
 
-    @row(also="PHP")
+    @row(also=("PHP", *NEWEST))
     def test_a_document_is_taken_and_voided_only_with_its_fingerprint(self):
         for _ in range(2):
             series = created(self.client(), "s", format=FORMAT, start=7)

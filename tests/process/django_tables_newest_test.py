@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""django_tables_test.py also passes with the newest Python, Django, psycopg and PostgreSQL."""
+"""django_tables_test.py also passes with the newest Django and PostgreSQL."""
 
 import django_tables_test
 from support.harness import main

@@ -20,16 +20,18 @@ from support.http_client import Connection
 from support.scripted_server import ScriptedServer, response
 
 LANGUAGES = {"python": "Python", "node": "Node.js", "go": "Go", "java": "Java"}
+NEWEST = ("newest Python", "newest Java")
 # A name that needs escaping in a path and in a query.
 NAME = "a b/c+d?é%"
 _SKIPPED = 77
 
 
-def row(also=None, **reasons):
-    """Runs a case in each language, except those for which it gives a reason, and `also` in "PHP"
-    or the "newest Go". Prints the row in Markdown."""
+def row(also=(), **reasons):
+    """Runs a case in each language, except those for which it gives a reason. `also` adds one or
+    several of "PHP", "newest Python", "newest Go" and "newest Java". Prints the row in Markdown."""
     assert reasons.keys() <= LANGUAGES.keys(), reasons
     languages = [name for key, name in LANGUAGES.items() if key not in reasons]
+    others = [also] if isinstance(also, str) else also
 
     def decorate(body):
         @functools.wraps(body)
@@ -37,10 +39,10 @@ def row(also=None, **reasons):
             if test.language:
                 body(test)
                 return
-            cells = _run_cells(test, [*languages, *filter(None, [also])])
+            cells = _run_cells(test, [*languages, *others])
             print(f"| {body.__name__.removeprefix('test_').replace('_', ' ')} |",
                   *(f"{reasons.get(key) or cells[name][0]} |" for key, name in LANGUAGES.items()),
-                  f"{also}: {cells[also][0]} |" if also else "|", flush=True)
+                  ", ".join(f"{name}: {cells[name][0]}" for name in others), "|", flush=True)
             if failed := [f"===== {name}\n{output}" for name, (result, output) in cells.items()
                           if result == "FAILED"]:
                 test.fail("\n".join(failed))
@@ -95,7 +97,8 @@ class Rows(ProcessTest):
     @functools.cached_property
     def driver(self):
         driver = self.new_driver()
-        if self.language == "Java":  # loading its classes must not count against a timeout
+        # Loading its classes must not count against a timeout.
+        if self.language in ("Java", "newest Java"):
             driver.client(nodes=self.serve(ids(1)).url, timeout=60).sequence("a").next()
         return driver
 

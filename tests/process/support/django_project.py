@@ -27,7 +27,7 @@ class DjangoProject(ProcessTest):
 
     def setUp(self):
         require("django-admin", "python3-django")
-        self.python = newest("python") if self.is_newest else PYTHON
+        self.python = newest("django-admin").with_name("python") if self.is_newest else PYTHON
         self.postgres = self.enterContext(Postgres(is_newest=self.is_newest))
         cluster = self.new_cluster()
         self.directory = cluster.directory

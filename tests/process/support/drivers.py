@@ -60,17 +60,18 @@ RESULTS = {"next": lambda text: int(text) if text.isdigit() else [*map(int, text
 @functools.cache
 def command_of(language):
     """Builds the driver if necessary. Skips the current test if the language is not installed."""
-    if language == "Python":
-        return ["env", f"PYTHONPATH={ROOT}/clients/python", sys.executable, "-B",
-                DRIVERS / "driver.py"]
+    if language in ("Python", "newest Python"):
+        python = sys.executable if language == "Python" else newest("python")
+        return ["env", f"PYTHONPATH={ROOT}/clients/python", python, "-B", DRIVERS / "driver.py"]
     if language == "Node.js":
         require("node", "nodejs")
         return ["node", DRIVERS / "driver.mjs"]
     if language == "PHP":
         require("php", "php-cli", "php-curl")
         return ["php", "-d", "error_reporting=-1", "-d", "display_errors=1", DRIVERS / "driver.php"]
-    if language == "Java":
-        return java_program("Driver", DRIVERS / "Driver.java")
+    if language in ("Java", "newest Java"):  # both run the same classes, as users run our jar
+        java, *arguments = java_program("Driver", DRIVERS / "Driver.java")
+        return [java if language == "Java" else newest("java"), *arguments]
     if language == "Go":
         return ["env", "GORACE=halt_on_error=1", *go_program(DRIVERS / "driver.go", race=True)]
     assert language == "newest Go", language

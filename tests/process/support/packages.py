@@ -1,8 +1,8 @@
 """Skips a test whose packages are missing. In scripts/test, which has installed them, such a test
 fails instead (see tests/run_cases.py), unless they come from conda-forge.
 
-If scripts/setup finds micromamba, it also installs the newest Go, the newest PostgreSQL, and the
-newest Python with Django and SQLAlchemy. To use the last two, run a test with
+If scripts/setup finds micromamba, it also installs the newest Python, Go, Java and PostgreSQL. To
+use that PostgreSQL, and the newest Django and SQLAlchemy, run a test with
 build/newest/bin/python."""
 
 import os
@@ -11,13 +11,15 @@ import sys
 import unittest
 from pathlib import Path
 
-# The newest Python, Django and PostgreSQL, with SQLAlchemy and drivers. See scripts/setup.
-NEWEST = (Path(__file__).resolve().parents[3] / "build/newest").resolve()
-NEWEST_POSTGRESQL = NEWEST.with_name("newest-postgresql")
-NEWEST_GO = Path(__file__).resolve().parents[3] / "build/newest-go"
+BUILD = Path(__file__).resolve().parents[3] / "build"
+# The folder into which scripts/setup installs the newest version of each program.
+NEWEST_FOLDERS = {"django-admin": "newest", "go": "newest-go", "java": "newest-java",
+                  "postgres": "newest-postgresql", "python": "newest-python"}
+# Has Django, SQLAlchemy and the drivers, with the newest Python that they all support.
+NEWEST = (BUILD / "newest").resolve()
 RUNS_IN_NEWEST = Path(sys.prefix).resolve() == NEWEST
-FROM_CONDA_FORGE = {"actionlint", "helm", "micromamba", "the newest go", "the newest postgres",
-                    "the newest python"}
+FROM_CONDA_FORGE = {"actionlint", "helm", "micromamba",
+                    *(f"the newest {program}" for program in NEWEST_FOLDERS)}
 
 
 def absent(*packages):
@@ -47,15 +49,14 @@ def path_with_this_python(directory):
 
 
 def newest(program):
-    """Returns the path of the newest "python", "postgres" or "go", or skips the current test."""
-    prefix = {"python": NEWEST, "postgres": NEWEST_POSTGRESQL, "go": NEWEST_GO}[program]
-    path = prefix / "bin" / program
+    """Returns the path of a program of NEWEST_FOLDERS, or skips the current test."""
+    path = (BUILD / NEWEST_FOLDERS[program]).resolve() / "bin" / program
     require(path, f"the newest {program}")
     return path
 
 
 def restart_in_newest():
-    """Runs this test file with the newest Python and PostgreSQL instead, if they are installed."""
+    """Runs this test file with the newest drivers and PostgreSQL instead, if they are installed."""
     python = NEWEST / "bin/python"
     if python.exists() and not RUNS_IN_NEWEST:
         os.execv(python, [python, *sys.orig_argv[1:]])
