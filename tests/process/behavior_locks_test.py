@@ -8,10 +8,11 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from support import isolation
-from support.behavior import NAME, Rows, parameters_of, row
+from support.behavior import NAME, NEWEST, Rows, parameters_of, row
+from support.certificates import Authority
 from support.harness import main, seeded_random, wait_until
 from support.http_client import curl
+from support.name_server import HOST, NameServer
 from support.pace import assert_holds
 from support.relay import Gate, Relay
 from support.scripted_server import SILENCE
@@ -281,25 +282,29 @@ class Outages(LockRows):
         lock.release()
         assert_reported("free")
 
-    @row()
-    def test_a_holder_and_a_standby_go_on_while_name_lookups_fail(self):
-        self.isolate()
-        hosts = self.new_cluster().directory / "hosts"
-        hosts.write_text("127.0.0.1 tickets.test\n", "ascii")
-        isolation.mount_file(hosts, "/etc/hosts")
-        url = f"http://tickets.test:{self.relay.server_port}"
-        holder = self.client(url).lock(NAME, ttl=12)
-        standby = self.client(url).begin("lock", NAME, ttl=600)
+    @row(also=NEWEST)
+    def test_a_holder_and_a_standby_with_tls_go_on_while_name_lookups_fail_or_hang(self):
+        names, authority = NameServer(self), Authority(self.new_cluster().directory, "ours")
+        relay = Relay(self, self.node, authority.server_context(f"subjectAltName=DNS:{HOST}"))
+        client = functools.partial(self.client, f"https://{HOST}:{relay.server_port}",
+                                   ca=authority.file)
+        holder = client().lock(NAME, ttl=12)
+        standby = client().begin("lock", NAME, ttl=600)
 
-        def wait_for_answered_polls(count):
-            wait_until(lambda: [it.method for it in self.relay.answered].count("POST") > count,
-                       f"the answers to {count} polls", 40)
-        wait_for_answered_polls(1)
-        hosts.write_text("", "ascii")
-        wait_until(lambda: self.client(url, retry=0).series("s").begin("create").outcome()
-                   == "unavailable", "a failed lookup")
-        wait_for_answered_polls([it.method for it in self.relay.answered].count("POST") + 1)
+        def wait_for_answers(*methods):
+            """Counts only the requests that are sent from now on."""
+            now = time.monotonic()
+            wait_until(lambda: {it.method for it in relay.answered if it.time > now} >= {*methods},
+                       f"answers to {methods}", 40)
+        wait_for_answers("POST")
+        names.fail()
+        wait_until(lambda: client(retry=0).series("s").begin("create").outcome() == "unavailable",
+                   "a failed lookup")
+        wait_for_answers("POST", "PUT")
+        names.fall_silent()
+        wait_for_answers("POST", "PUT")
         self.assertTrue(holder.held())
+        names.answer("127.0.0.1")  # a release beside a renewal needs a new connection
         holder.release()
         self.assertEqual(standby.result(30).number, int(self.shown()["number"]))
 

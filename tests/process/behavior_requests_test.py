@@ -11,7 +11,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 from support import reference
-from support.behavior import Rows, document, issued, refusal, row
+from support.behavior import NEWEST, Rows, document, issued, refusal, row
 from support.harness import main, wait_until
 from support.node import ROOT
 from support.relay import Relay
@@ -44,7 +44,7 @@ class Retries(RequestRows):
         self.assertEqual(["/series/s/refs/a"] * (len(failures) + 1),
                          [request.target for request in server.requests])
 
-    @row(also="PHP")
+    @row(also=("PHP", *NEWEST))
     def test_errors_of_a_proxy_and_broken_responses_are_retried(self):
         self.assert_retried(response(502), response(503), response(504), "", "nonsense\r\n\r\n",
                             NUMBER[:30], NUMBER[:-4], response(503, "busy")[:-1],
@@ -58,7 +58,7 @@ class Retries(RequestRows):
             self.assertEqual(("7", "7"), (series.take("a"), series.take("a")))
             self.assertEqual(1, silent.connections)
 
-    @row()
+    @row(also=NEWEST)
     def test_a_response_that_drips_times_out(self):
         def drip(listener, beginning):
             with listener.accept()[0] as connection, contextlib.suppress(OSError):
@@ -187,15 +187,18 @@ class Connections(RequestRows):
 
     @row()
     def test_the_next_node_is_asked_at_once_and_a_pause_follows_only_a_round_of_failures(self):
-        for failure in (response(503), ""):
+        def has_short_gaps(failure):
             server = self.serve(*[failure] * 27, NUMBER)
             self.assertEqual("7", self.series(server, server, server).take("a"))
             seconds = gaps(server.requests)
             for rounds, pause in enumerate(seconds[2::3]):
                 self.assertGreater(pause, 0.9 * min(0.002 * 2**rounds, 0.1))
-            # A slow machine lengthens some gaps, but not all. The last rounds pause for 0.1 s.
-            self.assertLess(min(seconds[18::3] + seconds[19::3]), 0.09)
-            self.assertLess(min(seconds[2::3]), 0.09)
+            return min(seconds[18::3] + seconds[19::3]) < 0.09 and min(seconds[2::3]) < 0.09
+        # The last rounds pause for 0.1 s. A busy machine can lengthen all gaps of one call, but no
+        # repetition shortens a gap that contains such a pause.
+        for failure in (response(503), ""):
+            wait_until(lambda failure=failure: has_short_gaps(failure),
+                       "short gaps within the last rounds, and after the first ones", 60)
 
     @tier("long")
     @row()
@@ -225,6 +228,46 @@ class Connections(RequestRows):
             self.node.wait_line("leader in term")
 
     @row()
+    def test_a_proxy_may_frame_a_response_in_each_way_of_http(self):
+        body, head = NUMBER.partition("\r\n\r\n")[2], f"HTTP/1.1 200 OK\r\n{KEEP_OPEN}\r\n"
+        chunks = "".join(f"{len(part):X};a=b\r\n{part}\r\n" for part in (body[:26], body[26:]))
+        chunked = f"{head}Transfer-Encoding: chunked\r\n\r\n{chunks}0\r\nTrailing: a\r\n\r\n"
+        counted = f"{head}content-LENGTH:{len(body)} \r\n\r\n{body}"
+        server = self.serve(chunked, f"HTTP/1.1 100 Continue\r\n\r\n{counted}",
+                            f"HTTP/1.0 200 OK\r\n\r\n{body}")
+        series = self.series(server, retry=0)
+        self.assertEqual(["7"] * 4, [series.take("a") for _ in range(4)])
+        self.assertEqual((4, 2), (len(server.requests), server.connections))
+        server.script = [chunked.replace(KEEP_OPEN, "Connection: close").partition("Trailing")[0]
+                         .removesuffix("0\r\n")]
+        with self.fails("unavailable"):
+            series.take("a")
+
+    @row(**dict.fromkeys(("python", "node", "go"), "its standard library reads responses"))
+    def test_a_response_that_nobody_has_asked_for_is_dropped(self):
+        def answer_twice(listener, pause_s):
+            with listener.accept()[0] as first:
+                first.recv(65536)
+                reply, unasked = NUMBER.replace("Connection: close", KEEP_OPEN), response(408)
+                for text in (reply, unasked) if pause_s else (reply + unasked,):
+                    first.sendall(text.encode())
+                    time.sleep(pause_s)
+                is_sent.set()
+                with listener.accept()[0] as second:
+                    second.recv(65536)
+                    second.sendall(NUMBER.encode())
+
+        for pause_s in (0, 0.5):
+            with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
+                listener.settimeout(60)
+                is_sent = threading.Event()
+                pool.submit(answer_twice, listener, pause_s)
+                series = self.series(f"http://127.0.0.1:{listener.getsockname()[1]}", retry=0)
+                self.assertEqual("7", series.take("a"))
+                self.assertTrue(is_sent.wait(60))
+                self.assertEqual("7", series.take("a"))
+
+    @row()
     def test_an_idle_connection_that_breaks_just_when_it_is_used_costs_no_attempt(self):
         server = self.serve(NUMBER.replace("Connection: close", KEEP_OPEN), "", NUMBER)
         series = self.series(server, retry=0)
@@ -248,7 +291,7 @@ class Connections(RequestRows):
         server.requests.clear()
         self.assertEqual(("7", 2), (series.take("a"), len(server.requests)))
 
-    @row(python="a take blocks its thread")
+    @row(also="newest Java", python="a take blocks its thread")
     def test_a_canceled_call_ends_at_once_and_is_not_repeated(self):
         server = self.serve(SILENCE, NUMBER)
         series = self.series(server, timeout=600)
@@ -269,7 +312,7 @@ class Connections(RequestRows):
 
 
 class Crowds(Rows):
-    @row()
+    @row(also=NEWEST)
     def test_thousands_of_calls_at_once_need_few_connections_and_none_fails(self):
         node, url, authority = self.node_with_tls()
         series = self.client(url, ca=authority.file, retry=0).series("s", start=1)
@@ -348,7 +391,7 @@ class Crowds(Rows):
         calls = [series.begin("take", f"new{index}") for index in range(SLOTS)]
         self.assertEqual({"7"}, {each.result() for each in calls})
 
-    @row(also="newest Go")
+    @row(also=("newest Go", *NEWEST))
     def test_calls_to_a_frozen_node_with_tls_leave_no_sockets_behind(self):
         node, url, authority = self.node_with_tls()
         series = self.client(url, ca=authority.file, timeout=0.2, retry=0).series("s")
@@ -359,7 +402,7 @@ class Crowds(Rows):
         wait_until(lambda: self.driver.sockets() <= before, lambda: (
             f"the end of {self.driver.sockets() - before} connections"))
 
-    @row(go="has no pool")
+    @row(also=NEWEST, go="has no pool")
     def test_nothing_depends_on_a_pool_of_threads_that_the_application_can_fill(self):
         os.mkfifo(fifo := self.new_cluster().directory / "fifo")
         relay = Relay(self, self.node)

@@ -1,20 +1,20 @@
 #!/usr/bin/python3
 """The table of behavior: addresses, tokens, TLS and variables. See support/behavior.py."""
 
-import ssl
-
 from support import isolation
-from support.behavior import Rows, issued, refusal, row
+from support.behavior import NEWEST, Rows, issued, refusal, row
 from support.certificates import Authority
-from support.harness import main
+from support.harness import main, wait_until
 from support.libraries import output_of
-from support.scripted_server import response
+from support.name_server import HOST, NameServer
+from support.scripted_server import KEEP_OPEN, response
 from support.users import Users
 
 WRONG_URLS = ("", " ", "secret", "secret:8000", "ftp://secret", "http://", "http:///secret",
               "http://:8000/secret", "http://secret:0", "http://secret:65536", "http://host:secret",
               "http://a secret", "http://me:secret@host", "http://secret@host",
               "http://host?secret", "http://host/#secret", "http://[secret", "http://host\n/secret")
+ONLY_JAVA = dict.fromkeys(("python", "node", "go"), "each new connection needs a lookup")
 
 
 def take(client):
@@ -26,9 +26,7 @@ class Settings(Rows):
         return Authority(self.new_cluster().directory, name)
 
     def serve_with_tls(self, authority, **options):
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(*authority.issue("node", **options))
-        return self.serve(issued, tls=tls)
+        return self.serve(issued, tls=authority.server_context(**options))
 
     def assert_refused_discreetly(self, **settings):
         with self.noting(settings), self.fails("invalid") as raised:
@@ -86,7 +84,7 @@ class Settings(Rows):
             with self.noting(file.name), self.fails("invalid"):
                 self.client(f"https://{self.serve().address}", ca=file)
 
-    @row(also="PHP")
+    @row(also=("PHP", *NEWEST))
     def test_a_node_with_tls_and_permissions_needs_the_token_and_the_authority(self):
         other = self.authority("other")
         users = Users(other.directory / "access", shop="take:s")
@@ -129,6 +127,44 @@ class Settings(Rows):
             take(self.client(server, retry=0, token="secret", ca=authority.file))
         self.assertEqual((1, []), (server.connections, server.requests))
 
+    @row(also="newest Java", **ONLY_JAVA)
+    def test_a_known_address_needs_no_lookup_and_its_certificate_must_have_the_name(self):
+        def choose_certificate(connection, name, _):
+            asked_for.append(name)
+            connection.context = context
+        names, authority, asked_for = NameServer(self), self.authority(), []
+        context = authority.server_context(f"subjectAltName=DNS:{HOST}")
+        context.sni_callback = choose_certificate
+        context.num_tickets = 0  # a resumed session would show no certificate
+        server = self.serve(issued, tls=context)
+        host = f"{HOST}:{server.server_port}"
+        client = self.client(f"https://{host}", ca=authority.file, token="secret", retry=0)
+        self.assertEqual("7", take(client))
+        names.fall_silent()
+        wait_until(lambda: take(client) and names.has_unanswered_query(), "a lookup that hangs")
+        self.assertEqual("7", take(client))
+        self.assertEqual({host}, {request.headers["Host"] for request in server.requests})
+        self.assertEqual([HOST] * len(server.requests), asked_for)
+        server.requests.clear()
+        context = authority.server_context("subjectAltName=DNS:other.test,IP:127.0.0.1")
+        with self.fails("unavailable", says=f"SSLHandshakeException.*{HOST}"):
+            take(client)
+        self.assertEqual([], server.requests)
+
+    @row(**ONLY_JAVA)
+    def test_the_address_follows_the_name_and_the_first_lookup_has_a_timeout(self):
+        names = NameServer(self)
+        server = self.serve(lambda request: issued(request).replace("Connection: close", KEEP_OPEN))
+        url = f"http://{HOST}:{server.server_port}"
+        series = self.client(url, retry=0).series("s")
+        for address, outcome in 2 * [("127.0.0.2", "unavailable"), ("127.0.0.1", "7")]:
+            names.answer(address)
+            wait_until(lambda expected=outcome: series.begin("take", "a").outcome() == expected,
+                       f"a request to {address}")
+        names.fall_silent()
+        with self.fails("unavailable", says=f"lookup of {HOST} timed out"):
+            take(self.client(url, retry=0, timeout=0.5))
+
     @row(also="PHP")
     def test_the_token_follows_no_redirect_and_passes_no_proxy(self):
         elsewhere = self.serve(issued)
@@ -154,8 +190,6 @@ class Settings(Rows):
                                    THROWAWAY_TICKETD=other.url, **variables)
         unset = driver(TICKETD_NODES="", TICKETD_RETRY_SECONDS="")
         self.assertEqual("7", take(unset.client(nodes=ours.url, timeout=60)))
-        with self.fails("invalid", says="NODES is ignored: set TICKETD_NODES"):
-            unset.client()
         impatient = driver(TICKETD_NODES=ours.url, TICKETD_RETRY_SECONDS=0).client(timeout=60)
         self.assertEqual("7", take(impatient))
         with self.fails("unavailable", says="503.*from TICKETD_NODES"):

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import ssl
 import subprocess
 import time
 from pathlib import Path
@@ -67,6 +68,12 @@ class Authority:
                       "-keyfile", "ca.key", "-in", "request", "-extfile", "extensions",
                       "-startdate", first, "-enddate", last, "-out", file)
         return file, file.with_suffix(".key")
+
+    def server_context(self, names=NAMES):
+        """Returns the TLS settings for a server in Python, with a new certificate."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*self.issue("node", names=names))
+        return context
 
     def expired_copy(self):
         """Returns a file with this authority's certificate, but with dates in the past."""

@@ -27,8 +27,8 @@ class Relay(ScriptedServer):
     """Calls `before` with each request, passes it on, and calls `after` with it before the reply.
     `answered` lists the requests that the node has answered. A `script` replaces the node."""
 
-    def __init__(self, test, node):
-        super().__init__(test, [self.forward])
+    def __init__(self, test, node, tls=None):
+        super().__init__(test, [self.forward], tls)
         self.health, self.answered, self._node = self.forward, [], node
         self.before = self.after = lambda request: None
 

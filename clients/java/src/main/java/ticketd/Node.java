@@ -1,102 +1,90 @@
 package ticketd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.UnknownHostException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodySubscriber;
-import java.net.http.HttpTimeoutException;
-import java.nio.ByteBuffer;
-import java.time.Duration;
-import java.util.List;
+import java.util.Deque;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Flow;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicReference;
 import ticketd.Cluster.Refusal;
 
-/** Sends requests to one URL. */
+/** Sends requests to one URL. It uses no proxy and follows no redirect, to protect the token. */
 final class Node {
   static final String DEFAULT_URL = "http://127.0.0.1:8000";
-  private static final int MAX_REPLY_BYTES = 16 << 20;
 
   record Response(int status, String body, boolean isReplayed) {}
 
   final URI url;
   final int index;
-  private final HttpClient.Builder builder;
+  private final Connection.Options options;
   private final String token;
-  private final AtomicReference<HttpClient> http = new AtomicReference<>();
+  private final Resolver resolver;
+  /** The URL's path in ASCII. */
+  private final String prefix;
+  /** The most recently used comes first, so that the others expire. */
+  private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
   /** When the oldest call began that was interrupted since the last response. */
   private final AtomicReference<Long> abandoned = new AtomicReference<>();
-  private volatile HttpClient lastAnswered;
-  private volatile InetAddress lastAddress;
-  private volatile boolean keepsConnections;
 
-  Node(URI url, int index, HttpClient.Builder builder, String token) {
+  Node(URI url, int index, Connection.Options options, String token) {
     this.url = url;
     this.index = index;
-    this.builder = builder;
-    http.set(builder.build());
+    this.options = options;
     this.token = token;
+    resolver = new Resolver(url.getHost());
+    prefix = URI.create(url.toASCIIString()).getRawPath();
   }
 
-  /** Tries again if the node may have closed an idle connection. HttpClient repeats only GET. */
+  /** Tries again if an idle connection breaks, because the node may have closed it. */
   Response exchange(Request request, long timeout) throws IOException, InterruptedException {
-    boolean mayBeStale = keepsConnections;
-    try {
-      return send(request, timeout);
-    } catch (IOException e) {
-      keepsConnections = false;
-      if (!mayBeStale || e instanceof HttpTimeoutException) throw e;
-      return send(request, timeout);
+    long deadline = System.nanoTime() + timeout;
+    InetAddress address = resolver.address(Math.min(timeout, options.connectTimeout()));
+    Connection reused = takeIdle(address);
+    if (reused != null) {
+      try {
+        return send(reused, request, deadline);
+      } catch (IOException e) {
+        closeIdle(); // A restart or a firewall has probably ended the others too.
+        if (e instanceof SocketTimeoutException) throw e;
+        deadline = System.nanoTime() + timeout;
+      }
     }
+    return send(new Connection(url, address, options), request, deadline);
   }
 
-  /** Avoids sendAsync(), whose result needs a thread of the common pool. */
-  private Response send(Request request, long timeout) throws IOException, InterruptedException {
-    final long began = System.nanoTime();
-    var message = HttpRequest.newBuilder(URI.create(reachableUrl() + request.nextTarget()))
-        .method(request.method,
-            request.body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(request.body))
-        .header("Accept", "application/json, application/problem+json")
-        .timeout(Duration.ofNanos(timeout));
-    if (!token.isEmpty()) message.header("Authorization", "Bearer " + token);
-    var body = new Body();
-    HttpClient client = http.get();
-    try {
-      var response = client.send(message.build(), head -> body);
-      lastAnswered = client;
-      keepsConnections = !response.headers().allValues("Connection").contains("close");
-      abandoned.set(null);
-      String text = body.text.get(timeout - (System.nanoTime() - began), NANOSECONDS);
-      return new Response(response.statusCode(), text,
-          response.headers().allValues("Idempotency-Replayed").contains("true"));
-    } catch (HttpTimeoutException e) {
-      // A firewall may have dropped the idle connections too. Only a new client has none.
-      if (client == lastAnswered && client == http.get()) {
-        http.compareAndSet(client, builder.build());
-      }
-      throw e;
-    } catch (TimeoutException e) {
-      throw new HttpTimeoutException("response timed out");
-    } catch (ExecutionException | IllegalArgumentException e) {
-      throw new IOException("broken response: " + e, e);
-    } finally {
-      body.text.cancel(false);
+  private Response send(Connection connection, Request request, long deadline)
+      throws IOException, InterruptedException {
+    Response response = connection.exchange(encode(request), deadline);
+    if (connection.isOpen()) idle.push(connection);
+    abandoned.set(null);
+    return response;
+  }
+
+  private byte[] encode(Request request) {
+    String body = request.body == null ? "" : request.body;
+    return (request.method + " " + prefix + request.nextTarget() + " HTTP/1.1\r\n"
+        + "Host: " + url.getRawAuthority() + "\r\n"
+        + "Accept: application/json, application/problem+json\r\n"
+        + (token.isEmpty() ? "" : "Authorization: Bearer " + token + "\r\n")
+        + "Content-Length: " + body.getBytes(UTF_8).length + "\r\n\r\n" + body).getBytes(UTF_8);
+  }
+
+  /** Returns null if no idle connection can be used. */
+  private Connection takeIdle(InetAddress address) {
+    for (Connection next = idle.poll(); next != null; next = idle.poll()) {
+      if (next.isReusableFor(address)) return next;
+      next.close();
     }
+    return null;
+  }
+
+  private void closeIdle() {
+    for (Connection next = idle.poll(); next != null; next = idle.poll()) next.close();
   }
 
   /**
@@ -141,59 +129,5 @@ final class Node {
 
   static boolean isOutage(int status) {
     return 502 <= status && status <= 504;
-  }
-
-  /** HttpClient finds an open connection by its address, so it needs one while lookups fail. */
-  private String reachableUrl() throws UnknownHostException {
-    try {
-      lastAddress = InetAddress.getByName(url.getHost());
-      return url.toString();
-    } catch (UnknownHostException e) {
-      InetAddress known = lastAddress;
-      if (known == null) throw e;
-      String host = known.getHostAddress();
-      return url.getScheme() + "://" + (known instanceof Inet6Address ? "[" + host + "]" : host)
-          + (url.getPort() < 0 ? "" : ":" + url.getPort()) + url.getRawPath();
-    }
-  }
-
-  /** Lets send() return after the head, because a request's timeout does not cover the body. */
-  private static final class Body implements BodySubscriber<Void> {
-    final CompletableFuture<String> text = new CompletableFuture<>();
-    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-
-    @Override
-    public CompletionStage<Void> getBody() {
-      return CompletableFuture.completedStage(null);
-    }
-
-    @Override
-    public void onSubscribe(Flow.Subscription subscription) {
-      text.exceptionally(failure -> {
-        subscription.cancel();
-        return null;
-      });
-      subscription.request(Long.MAX_VALUE);
-    }
-
-    @Override
-    public void onNext(List<ByteBuffer> buffers) {
-      for (ByteBuffer buffer : buffers) {
-        var part = new byte[buffer.remaining()];
-        buffer.get(part);
-        bytes.writeBytes(part);
-      }
-      if (bytes.size() > MAX_REPLY_BYTES) onError(new IOException("the response is too long"));
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      text.completeExceptionally(failure);
-    }
-
-    @Override
-    public void onComplete() {
-      text.complete(bytes.toString(UTF_8));
-    }
   }
 }

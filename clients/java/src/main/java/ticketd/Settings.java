@@ -5,7 +5,6 @@ import static ticketd.Request.require;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -15,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Says how to reach a cluster. A setting that is missing or null comes from its variable. */
@@ -96,26 +96,28 @@ public final class Settings {
     return time.toDays() < 36_500 ? time.toNanos() : Duration.ofDays(36_500).toNanos();
   }
 
-  /** The nodes use no proxy and follow no redirect, so the token goes nowhere else. */
   List<Node> newNodes() {
     List<URI> urls = addresses().stream().map(this::parse).toList();
     String secret = (token == null ? variable("TICKETD_TOKEN", "") : token).strip();
     require(secret.matches("[ -~]*"), "the token must be one line of ASCII");
     String file = caFile != null ? caFile.toString() : variable("TICKETD_TLS_CA", null);
-    var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
-        .proxy(HttpClient.Builder.NO_PROXY).connectTimeout(Duration.ofNanos(timeoutNanos()));
-    if (trust != null) {
-      builder.sslContext(trust);
-    } else if (file != null) {
+    if (trust == null && file != null) {
       for (URI url : urls) {
         require(secret.isEmpty() || isSecure(url) || url.getHost().matches(LOCAL), url + " would"
             + " get the token in plain text, although TICKETD_TLS_CA or caFile is set: write https"
             + source());
       }
-      if (urls.stream().anyMatch(Settings::isSecure)) builder.sslContext(trusting(Path.of(file)));
     }
+    var options = new Connection.Options(
+        urls.stream().anyMatch(Settings::isSecure) ? tlsSockets(file) : null, timeoutNanos());
     return IntStream.range(0, urls.size())
-        .mapToObj(index -> new Node(urls.get(index), index, builder, secret)).toList();
+        .mapToObj(index -> new Node(urls.get(index), index, options, secret)).toList();
+  }
+
+  private SSLSocketFactory tlsSockets(String file) {
+    if (trust != null) return trust.getSocketFactory();
+    if (file != null) return trusting(Path.of(file)).getSocketFactory();
+    return (SSLSocketFactory) SSLSocketFactory.getDefault();
   }
 
   private List<String> addresses() {
@@ -123,9 +125,6 @@ public final class Settings {
       require(!nodes.isEmpty(), "the list of nodes is empty");
       return nodes;
     }
-    // If NODES is meant for us, the default may be another cluster.
-    require(variable("TICKETD_NODES", null) != null || variable("NODES", null) == null,
-        "NODES is ignored: set TICKETD_NODES to the URLs of ticketd's nodes");
     return List.of(variable("TICKETD_NODES", Node.DEFAULT_URL).split(",", -1));
   }
 
@@ -144,7 +143,7 @@ public final class Settings {
     }
   }
 
-  private static boolean isSecure(URI url) {
+  static boolean isSecure(URI url) {
     return url.getScheme().equals("https");
   }
 
