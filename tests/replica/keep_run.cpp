@@ -15,7 +15,7 @@ constexpr raft::Micros kRequestTimeout = 4 * kSecond;
 }  // namespace
 
 KeepRun::KeepRun(Sites& sites, std::uint64_t cluster_id, std::uint64_t home, Script script)
-    : sites_(sites), home_(home), script_(std::move(script)) {
+    : sites_(sites), cluster_id_(cluster_id), home_(home), script_(std::move(script)) {
   ClusterAt cluster{cluster_id};
   for (const std::uint64_t id : sites.nodes_of(cluster.id)) {
     cluster.addresses.push_back(address_of(id));
@@ -69,6 +69,26 @@ void KeepRun::sleep(raft::Micros time) {
   command_turn_.acquire();
 }
 
+// --- The property "stored" -----------------------------------------------------------------------
+
+void KeepRun::fail_test(const std::string& property) { FAIL_CHECK(property); }
+
+/// Reads the voters' files, not their reports. A voter whose machine now belongs to another cluster
+/// counts too, because it never votes again.
+bool KeepRun::has_stored_fence(const net::StatusReply& leader) {
+  std::size_t voters = 0, fenced = 0;
+  for (const net::MemberView& view : leader.members) {
+    if (!view.member.voter) continue;
+    ++voters;
+    const std::uint64_t id = view.member.id.node.value;
+    const store::FenceFile& file = sites_.at(id).fence;
+    const bool is_stored = file.cluster_id == leader.cluster_id &&
+                           fence::stop_for(file.others) == fence::Stop::kEverything;
+    if (is_stored || sites_.cluster_of(id) != leader.cluster_id) ++fenced;
+  }
+  return 2 * fenced > voters;
+}
+
 // --- Requests ------------------------------------------------------------------------------------
 
 bool KeepRun::reaches(std::uint64_t id) {
@@ -111,6 +131,7 @@ Result<net::StatusReply> KeepRun::leader_status(const ClusterAt& cluster) {
   net::StatusReply status;
   const Status answered = at_leader("status", cluster, [&](std::uint64_t leader) {
     status = sites_.at(leader).replica->report().status();
+    if (has_committed_ && has_stored_fence(status)) fenced_on_disk_.insert(cluster.id);
     return true;
   });
   if (!answered) return answered.error();
@@ -119,6 +140,9 @@ Result<net::StatusReply> KeepRun::leader_status(const ClusterAt& cluster) {
 
 /// Like the command, this takes the snapshot from the first contact that has caught up.
 Result<RecoveryPlan> KeepRun::read(const ClusterAt& cluster) {
+  if (has_committed_ && cluster.id != cluster_id_ && !fenced_on_disk_.contains(cluster.id)) {
+    script_.violated("stored: `keep` trusts a fence that no majority of the voters has on disk");
+  }
   RecoveryPlan plan;
   const Status answered = at_leader("read", cluster, [&](std::uint64_t leader) {
     const auto reply = call(leader, net::QueryCall{ticket::Lookup{{""}}, false, kRequestTimeout});
@@ -137,6 +161,7 @@ Result<RecoveryPlan> KeepRun::read(const ClusterAt& cluster) {
 }
 
 Status KeepRun::commit(const ClusterAt& cluster, const std::string& command) {
+  has_committed_ = true;
   Status verdict;
   const Status answered = at_leader("commit", cluster, [&](std::uint64_t leader) {
     const auto reply = call(leader, net::ServiceCall{fence::kServiceNumber, command});

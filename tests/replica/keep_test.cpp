@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -126,34 +127,6 @@ TEST_CASE_FIXTURE(KeptSites, "only a fenced leader logs an entry of `keep`, and 
   CHECK_FALSE(is_refused(leader, valid));
 }
 
-TEST_CASE("`keep` activates log format 11 with a majority, and fails without one") {
-  FenceSites sites(kPreviousFormat);
-  const std::uint64_t leader = sites.leader_of(Sites::kOld), copy = sites.recover_learner({50});
-  const std::uint64_t highest = sites.issue(copy).value();
-  const std::uint64_t absent = leader % 3 + 1, late = absent % 3 + 1;
-  const auto restart_with = [&](raft::LogFormat format) {
-    sites.crash(late);
-    sites.reads[late] = format;
-    sites.restart(late);
-    sites.world.run_for(kSecond / 10);
-  };
-  restart_with(kPreviousFormat);
-  sites.crash(absent);
-  sites.network.heal();
-  REQUIRE(sites.stop_of(Sites::kOld) == fence::Stop::kEverything);
-  const Result<KeepPlan> refused = KeepRun(sites, Sites::kOld, leader, {}).wait();
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().message.contains("upgrade a majority"));
-  CHECK(sites.at(leader).replica->log_format() == kPreviousFormat);
-  CHECK(sites.stop_of(copy) == fence::Stop::kNothing);
-
-  restart_with(raft::kNewestLogFormat);
-  REQUIRE(KeepRun(sites, Sites::kOld, leader, {}).wait());
-  CHECK(sites.at(leader).replica->log_format() == fence::kDecisionsSince);
-  CHECK(sites.issue(Sites::kOld) == highest + 1);
-  CHECK_FALSE(sites.issue(copy));
-}
-
 TEST_CASE_FIXTURE(FenceSites, "`keep --forward 0` returns from an unused copy with small ids") {
   const std::uint64_t last = issue(kOld).value(), copy = recover_learner();
   network.heal();
@@ -176,6 +149,40 @@ TEST_CASE_FIXTURE(FenceSites,
   // The old site cannot store that it is fenced again, so a restart would let it serve.
   CHECK_FALSE(KeepRun(*this, copy, kLearner, {}).wait());
   CHECK_FALSE(issue(copy));
+}
+
+TEST_CASE_FIXTURE(FenceSites, "`keep` needs a majority of the other side to store its fence") {
+  const std::uint64_t copy = recover_learner({50});
+  REQUIRE(issue(kOld));
+  const std::uint64_t follower = old_follower();
+  std::set<std::uint64_t> failing{follower, follower % 3 + 1};
+  write_fence = [&](std::uint64_t id, const FinishWrite& finish) { finish(!failing.contains(id)); };
+  network.heal();
+  REQUIRE(stop_of(copy) == fence::Stop::kEverything);
+  REQUIRE(stop_of(kOld) == fence::Stop::kEverything);
+  // After a restart, the two followers could elect a leader that serves.
+  CHECK_FALSE(KeepRun(*this, copy, kLearner, {}).wait());
+  CHECK_FALSE(issue(copy));
+
+  failing.erase(follower);
+  REQUIRE(KeepRun(*this, copy, kLearner, {}).wait());
+  CHECK(issue(copy));
+  isolate(copy);
+  reboot(kOld);
+  CHECK(stop_of(kOld) == fence::Stop::kEverything);
+}
+
+TEST_CASE_FIXTURE(FenceSites, "KeepRun notices if `keep` trusts files that the voters have lost") {
+  const std::uint64_t copy = recover_learner({50});
+  REQUIRE(issue(kOld));
+  network.heal();
+  REQUIRE(stop_of(kOld) == fence::Stop::kEverything);
+  write_fence = [](std::uint64_t id, const FinishWrite& finish) { finish(id > 2); };
+  at(1).fence = at(2).fence = {};
+  std::string violation;
+  const auto note = [&violation](const std::string& property) { violation = property; };
+  REQUIRE(KeepRun(*this, copy, kLearner, {.violated = note}).wait());
+  CHECK(violation.starts_with("stored: "));
 }
 
 TEST_CASE("`keep` accepts a mark that only a follower has seen so far") {

@@ -4,6 +4,7 @@
 //   known  No leader proposes a number that it knows another cluster to have issued (Ledger).
 //   kept   A cluster continues above the numbers that its recovery or its `keep` has read. After a
 //          `keep`, the other cluster issues nothing.
+//   stored `keep` trusts the other cluster's fence only if a majority has it on disk (KeepRun).
 //
 // And once the faults have ended:
 //

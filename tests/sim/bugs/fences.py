@@ -54,6 +54,8 @@ BUGS = (
           Edit(FENCE, "status->fence->stop() >= stop_", "true")),
     _case("outdated-fence-file-counts", "a stored fence counts although `keep` has ended it",
           Edit(FENCE, "known(other.id).accepted", "other.accepted")),
+    _case("keep-trusts-a-minority", "`keep` goes on if one of three voters has stored the fence",
+          Edit(KEEP, "> voters / 2", ">= voters / 2")),
     _case("end-of-keep-is-not-counted", "a jump to the clock covers a `keep` that ends after it",
           Edit(KEEP, "last.keeps = 1", "last.keeps = 0")),
     _case("search-skips-old-addresses", "a copy serves before it has probed the old addresses",
