@@ -1,7 +1,8 @@
 // Reads the printed numbers of a series.
 "use strict";
 
-const PARTS = { period: ".+?", year: "\\d{4}", yy: "\\d\\d", month: "\\d\\d", day: "\\d\\d" };
+// If the period and the number touch, the number has only its width, and the period gets the rest.
+const PARTS = { period: ".+", year: "\\d{4}", yy: "\\d\\d", month: "\\d\\d", day: "\\d\\d" };
 
 /** Returns true if the texts are equal, or differ only in one number that has grown. */
 function continues(text, earlier) {
@@ -18,7 +19,7 @@ function predates(text, series) {
   const pattern = series.format.replace(/\{(\w+)(?::(\d+))?}|\W/g, (piece, name, width = 1) => {
     if (!name) return `\\${piece}`;
     names.push(name);
-    return `(${PARTS[name] ?? `\\d{${width},}`})`;
+    return `(${PARTS[name] ?? `\\d{${width},}?`})`;
   });
   const match = text.match(`^${pattern}$`);
   if (!match) return true;

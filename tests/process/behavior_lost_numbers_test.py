@@ -114,6 +114,14 @@ class LostRegister(Rows):
             self.assertEqual("(2021) 011", void("b", "(2021) 011"))
         self.assertEqual(410, self.status_of("GET", "s/refs/b"))
 
+    @row(**NO_NUMBER)
+    def test_a_lost_number_is_noticed_if_its_period_touches_its_counter(self):
+        series = self.series("job", format="{period}{number:3}", max=999)
+        series.take("a", period="2026")
+        self.assertEqual([BEHIND, "2025002"],
+                         [series.begin("void", "b", "why", number=number).outcome()
+                          for number in ("2026002", "2025002")])
+
     @row()
     def test_a_void_that_finds_no_number_needs_the_passed_or_remembered_one(self):
         both = [self.series(user) for user in ("job", "shop")]

@@ -77,12 +77,6 @@ class OnANode(ProcessTest):
                 self.assertEqual((taken.period, taken.number), read_text(taken.text, text_format))
             self.assertIsNone(read_text("x", text_format))
 
-    def test_a_lost_number_is_noticed_if_its_period_touches_its_counter(self):
-        series = self.client.series("s", format="{period}{number:3}", max=999)
-        series.take("a", period="2026")
-        self.assertRaises(errors.RegisterBehind, series.void, "b", "why", number="2026002")
-        self.assertEqual("2025002", series.void("b", "why", number="2025002").text)
-
     def test_refused_batches_and_wrong_arguments_take_nothing(self):
         self.series.void("b", "why")
         with self.assertRaises(errors.Void) as raised:
