@@ -2,6 +2,7 @@
 // effect as soon as its entry is appended. A leader must commit an entry of its own term first.
 // Otherwise two leaders could each commit a change that the other one does not have.
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -324,7 +325,7 @@ void Node::State::pursue_intents() {
     }
   }
   if (all_founders_hold_it()) {
-    change_configuration(configuration().opened());
+    std::ignore = change_configuration(configuration().opened());
   }
 }
 

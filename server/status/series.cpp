@@ -138,8 +138,8 @@ std::string behind_note(const net::StatusReply& node) {
   const std::vector<std::string> names = series_behind(node);
   if (names.empty()) return "";
   return formatted(
-      "in the last hour, an application had a number that series {} had not reached: see \"The "
-      "register is behind\" in docs/invoices/register.md",
+      "in the last hour, an application had a number that series {} had not reached: see "
+      "\"The register is behind\" in docs/invoices/register.md",
       series::some_names({names.begin(), names.end()}));
 }
 
