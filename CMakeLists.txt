@@ -11,12 +11,14 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and scanned sources cannot be compiled together
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_TEST_BUILD_DEPENDS ON)  # the target test_prep/NAME builds what the test NAME runs
 list(PREPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 
 include(CompilerCache)
 
 include(Sanitizers)
 include(Hardening)
+include(Runtime)
 include(Dependencies)
 include(Targets)
 enable_testing()
@@ -41,6 +43,7 @@ endif()
 if(CLI11_FOUND AND doctest_FOUND AND rapidcheck_FOUND AND LUA_FOUND AND TICKETD_PYTHON3)
   add_subdirectory(tests)
 else()
-  message(STATUS
-          "No tests: they need CLI11, doctest, RapidCheck, Lua and Python 3 (run scripts/setup)")
+  set(why "No tests: they need CLI11, doctest, RapidCheck, Lua and Python 3 (run scripts/setup)")
+  message(STATUS ${why})
+  add_test(NAME packages_are_missing COMMAND sh -c "echo '${why}'; false")
 endif()

@@ -1,15 +1,22 @@
 # Functions to define the targets of a folder. Headers are included from the root: "raft/node.h".
 #
-#   ticketd_library(<folder> [COLD|TEST] [SLOW_HEADER <file>] SOURCES <file>... [LINKS <target>...])
+#   ticketd_library(<name> [WARM|COLD] [GROUP <group>] [PARTS <n>] [SLOW_HEADER <file>]
+#                   SOURCES <file>... [LINKS <target>...])
 #   ticketd_executable(<name> SOURCES <file>... [LINKS <target>...])
 #
-# A COLD library is not on the path of a node's requests. It is optimized less, to compile faster.
-# A TEST library is no part of ticketd, and is optimized as little as the tests.
+# Generating code takes most of the compiler's time, so the release build has three levels:
+#
+#   hot    -O2   the default: the path of a node's requests
+#   WARM   -O1   other code that may run for long
+#   COLD   -Og   the rest, and the tests
+#
+# The sources of a library are compiled together, as one file, because they share headers and
+# templates. For the same reason, a small library joins a GROUP, which is named after one of its
+# libraries. A large one is compiled in PARTS, so that no file takes much more than a minute. Local
+# names must be unique within a library or a group.
+#
 # A SLOW_HEADER takes longer to compile than the sources that include it. In the preset `dev`, it is
 # precompiled, and the sources are compiled one by one.
-#
-# The sources of a target are compiled together, as one file, because most of the compiler's time
-# goes into headers and their templates. So local names must be unique within a target.
 
 # Profile-guided and link-time optimization are off. They gain about a tenth, but the program would
 # have to be built twice.
@@ -54,8 +61,14 @@ if(TICKETD_SOURCES_PER_FILE GREATER 1)
   endif()
 endif()
 
-# The compiler needs up to 1.4 GB for a library. Without this limit, a machine with many cores and
-# little memory, such as Docker's on a laptop, would kill it.
+# GCC collects its garbage at twice this size, in KiB. The default would cost time, and more would
+# cost memory.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=500000)
+endif()
+
+# The compiler needs up to 1.5 GB. Without this limit, a machine with many cores and little memory,
+# such as Docker's on a laptop, would kill it.
 cmake_host_system_information(RESULT memory_mb QUERY TOTAL_PHYSICAL_MEMORY)
 math(EXPR compilers "${memory_mb} / 1500")
 if(compilers EQUAL 0)
@@ -64,33 +77,25 @@ endif()
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)
 
-# GCC is faster if it rarely collects its garbage, but may then need 2 GiB per core.
-cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR plenty_mb "${cores} * 3000")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mb GREATER plenty_mb)
-  target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=2000000)
-endif()
-
-# The release build has three levels of optimization. Optimizing the code of the tests themselves
-# would take far longer than running it. Line numbers would take another tenth.
 set(ticketd_hot_options "")
-set(ticketd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
-set(ticketd_test_options $<$<CONFIG:RelWithDebInfo>:-Og> $<$<CONFIG:RelWithDebInfo>:-g0>)
+set(ticketd_warm_options $<$<CONFIG:RelWithDebInfo>:-O1>)
+set(ticketd_cold_options $<$<CONFIG:RelWithDebInfo>:-Og>)
 
 # Each level gets precompiled headers, except with ccache, because clones could not share them.
 # A build without unity files has none either, so that it shows missing includes.
-set(precompiled <algorithm> <charconv> <chrono> <deque> <filesystem> <functional> <map> <memory>
-                <optional> <set> <span> <sstream> <string> <unordered_map> <variant> <vector>)
+set(precompiled <algorithm> <charconv> <chrono> <deque> <expected> <filesystem> <format> <functional>
+                <map> <memory> <optional> <ranges> <set> <span> <sstream> <string> <unordered_map>
+                <variant> <vector>)
 if(TICKETD_SANITIZE AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Without optimization, reading the headers of other libraries is much of the compiler's work.
   list(APPEND precompiled <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp>
-                          <asio/steady_timer.hpp> <nlohmann/json.hpp> <spdlog/spdlog.h>)
-  set(precompiled_libraries Asio::Asio spdlog::spdlog)
+                          <asio/steady_timer.hpp> <nlohmann/json.hpp>)
+  set(precompiled_libraries Asio::Asio)
   # Asio's headers define variables that need its library.
   target_link_libraries(ticketd_options INTERFACE $<LINK_ONLY:Asio::Asio>)
 endif()
 if(ticketd_is_unity_build AND NOT TICKETD_CCACHE)
-  foreach(level hot cold test)
+  foreach(level hot warm cold)
     set(empty ${PROJECT_BINARY_DIR}/third_party/${level}_headers.cpp)
     file(CONFIGURE OUTPUT ${empty} CONTENT "")
     add_library(${level}_headers OBJECT EXCLUDE_FROM_ALL ${empty})
@@ -115,18 +120,39 @@ if(NOT Asio::Asio IN_LIST precompiled_libraries)  # it cannot depend on itself
 endif()
 
 function(ticketd_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD;TEST" "SLOW_HEADER" "SOURCES;LINKS")
-  add_library(${name} STATIC ${arg_SOURCES})
-  if(arg_SLOW_HEADER AND TICKETD_SOURCES_PER_FILE GREATER 1)
-    target_precompile_headers(${name} PRIVATE ${arg_SLOW_HEADER})
+  cmake_parse_arguments(PARSE_ARGV 1 arg "WARM;COLD" "GROUP;PARTS;SLOW_HEADER" "SOURCES;LINKS")
+  set(level hot)
+  if(arg_WARM)
+    set(level warm)
   elseif(arg_COLD)
-    ticketd_compile_as(cold ${name})
-  elseif(arg_TEST)
-    ticketd_compile_as(test ${name})
-  else()
-    ticketd_compile_as(hot ${name})
+    set(level cold)
   endif()
-  target_link_libraries(${name} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
+  set(library ${name})
+  if(arg_GROUP AND TICKETD_SOURCES_PER_FILE EQUAL 0)
+    set(library ${arg_GROUP})
+  endif()
+  if(NOT TARGET ${library})
+    add_library(${library} STATIC)
+    set_property(GLOBAL APPEND PROPERTY ticketd_${level}_objects $<TARGET_OBJECTS:${library}>)
+    if(arg_SLOW_HEADER AND TICKETD_SOURCES_PER_FILE GREATER 1)
+      target_precompile_headers(${library} PRIVATE ${arg_SLOW_HEADER})
+    else()
+      ticketd_compile_as(${level} ${library})
+    endif()
+  endif()
+  if(NOT TARGET ${name})
+    add_library(${name} ALIAS ${library})
+  endif()
+  if(arg_PARTS AND TICKETD_SOURCES_PER_FILE EQUAL 0)
+    list(LENGTH arg_SOURCES count)
+    math(EXPR per_part "(${count} + ${arg_PARTS} - 1) / ${arg_PARTS}")
+    set_target_properties(${library} PROPERTIES UNITY_BUILD_BATCH_SIZE ${per_part})
+  endif()
+  target_sources(${library} PRIVATE ${arg_SOURCES})
+  get_property(members GLOBAL PROPERTY ticketd_members_of_${library})
+  set_property(GLOBAL APPEND PROPERTY ticketd_members_of_${library} ${name})
+  list(REMOVE_ITEM arg_LINKS ${members})
+  target_link_libraries(${library} PRIVATE ticketd_options PUBLIC ${arg_LINKS})
 endfunction()
 
 function(ticketd_executable name)

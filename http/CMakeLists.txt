@@ -7,13 +7,13 @@ ticketd_library(http
           server.cpp target.cpp
           parser/accept.cpp parser/cross_site.cpp parser/line_scanner.cpp parser/parser.cpp
           parser/parser_head.cpp parser/text.cpp
-          routes/json_fields.cpp routes/locks.cpp routes/mentions.cpp
-          routes/monitor.cpp routes/parameters.cpp routes/series.cpp routes/series_batch.cpp
+          routes/locks.cpp routes/mentions.cpp
+          routes/monitor.cpp routes/parameters.cpp routes/series.cpp
           routes/series_csv.cpp routes/series_responses.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
   LINKS access base metrics io services ticket lock series Asio::Asio llhttp::llhttp)
-target_link_libraries(http PRIVATE simdjson::simdjson)
-# Keeps the macros and pragmas of simdjson's header away from the other files.
-set_source_files_properties(routes/json_fields.cpp routes/series_batch.cpp
-                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# A library of its own keeps the macros and pragmas of simdjson's header away from the other files.
+ticketd_library(http_json SOURCES routes/json_fields.cpp routes/series_batch.cpp LINKS http)
+target_link_libraries(http_json PRIVATE simdjson::simdjson)
+target_link_libraries(http PRIVATE http_json)

@@ -1,5 +1,5 @@
 # The fault-injection harness. All but main() is a library, so that tests can link it.
-ticketd_library(jepsen TEST
+ticketd_library(jepsen COLD PARTS 2
   SOURCES availability.cpp blocking_client.cpp clients.cpp command.cpp plugin.cpp run.cpp
           run_result.cpp stream.cpp
           cluster/cluster.cpp cluster/host_namespace.cpp cluster/link.cpp cluster/network.cpp

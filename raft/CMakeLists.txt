@@ -1,4 +1,4 @@
-ticketd_library(raft
+ticketd_library(raft GROUP base
   SOURCES
     append.cpp
     clock.cpp

@@ -1,7 +1,7 @@
 include(Tests)
 
 add_library(test_main OBJECT main.cpp)
-target_compile_options(test_main PRIVATE ${ticketd_test_options})
+target_compile_options(test_main PRIVATE ${ticketd_cold_options})
 target_link_libraries(test_main PRIVATE ticketd_options PUBLIC doctest::doctest)
 
 # The simulator compiles longest, so it comes first, and does not leave the other cores idle at the end.

@@ -40,7 +40,7 @@ def main() -> None:
     class Runner(unittest.TextTestRunner):  # pylint: disable=too-few-public-methods
         def run(self, test: unittest.TestSuite) -> unittest.TestResult:
             if lost := [each for each in cases_in(test) if tier_of(each, tiers[0]) not in tiers]:
-                sys.exit(f"no test runs {lost[0]}: CMake has not found its mark in this file")
+                sys.exit(f"no test runs {lost[0]}: list_tests.py has not found its mark")
             cases = [case for case in cases_in(test) if tier_of(case, tiers[0]) == tier]
             if not cases:
                 sys.exit(f"{sys.argv[0]} has no case in the tier {tier}")

@@ -1,1 +1,1 @@
-ticketd_library(metrics SOURCES page.cpp requests.cpp traffic.cpp LINKS base)
+ticketd_library(metrics GROUP base SOURCES page.cpp requests.cpp traffic.cpp LINKS base)

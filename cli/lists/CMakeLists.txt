@@ -1,5 +1,5 @@
 # Reads the tables that users give to commands. It talks to no node.
-ticketd_library(lists COLD
+ticketd_library(lists WARM
   SOURCES document_list.cpp number_list.cpp register_file.cpp take_file.cpp
           documents/document_reader.cpp documents/packed_list.cpp documents/rows.cpp
           guesses/advice.cpp guesses/format_proposal.cpp guesses/profile.cpp guesses/questions.cpp

@@ -1,3 +1,3 @@
-ticketd_library(register COLD
+ticketd_library(register COLD GROUP cli_options
   SOURCES document_page.cpp layout.cpp period_page.cpp period_tables.cpp routes.cpp series_pages.cpp
   LINKS status http access series base)

@@ -6,7 +6,7 @@ ticketd_base64_hash(PAGE_JS_HASH "${PAGE_JS}")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS page.css page.js)
 configure_file(assets.cpp.in assets.cpp @ONLY)
 
-ticketd_library(status COLD
+ticketd_library(status COLD GROUP cli_options
   SOURCES chart.cpp health.cpp html.cpp locks.cpp page.cpp round_trips.cpp sequences.cpp series.cpp
           service_parts.cpp tls_steps.cpp units.cpp view.cpp warnings.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp

@@ -1,3 +1,3 @@
-ticketd_library(fence COLD
+ticketd_library(fence GROUP base
   SOURCES state_machine.cpp
   LINKS services raft base)

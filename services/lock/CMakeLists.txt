@@ -1,3 +1,3 @@
-ticketd_library(lock
+ticketd_library(lock GROUP base
   SOURCES draft.cpp encoding.cpp locks.cpp locks_leader.cpp state_machine.cpp table.cpp waits.cpp
   LINKS services raft metrics base)

@@ -13,6 +13,8 @@ ticketd_test(base GROUP core
     result_test.cpp
     text_decoder_test.cpp
     times_test.cpp
-  LINKS base rapidcheck::rapidcheck)
+  LINKS base rapidcheck::rapidcheck
+  LABELS usual)
 
-ticketd_test(base_log GROUP core SOURCES lifetime_test.cpp log_writer_test.cpp LINKS base LABELS threads)
+ticketd_test(base_log GROUP core SOURCES lifetime_test.cpp log_writer_test.cpp
+  LINKS base LABELS usual threads)

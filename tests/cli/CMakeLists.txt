@@ -8,4 +8,4 @@ ticketd_test(cli GROUP cli SLOW_CASES COSTLY
           plan_test.cpp take_batches_test.cpp recovery_preview_test.cpp
           strict_check_test.cpp
   LINKS cli)
-ticketd_python_test(cli_generated package_files_test.py DEPENDS ticketd LABELS gate)
+ticketd_python_test(cli_generated package_files_test.py BUILD_DEPENDS ticketd)

@@ -6,7 +6,7 @@
 option(TICKETD_FUZZ "Build the fuzz targets for libFuzzer: needs clang" OFF)
 
 add_library(replay_main OBJECT EXCLUDE_FROM_ALL replay.cpp)
-target_compile_options(replay_main PRIVATE ${ticketd_test_options})
+target_compile_options(replay_main PRIVATE ${ticketd_cold_options})
 target_link_libraries(replay_main PRIVATE ticketd_options)
 
 function(ticketd_fuzz_target name)
@@ -18,10 +18,10 @@ function(ticketd_fuzz_target name)
     return()
   endif()
   add_executable(replay_${name} ${arg_SOURCES})
-  ticketd_compile_as(test replay_${name})
+  ticketd_compile_as(cold replay_${name})
   target_link_libraries(replay_${name} PRIVATE ticketd_options replay_main ${arg_LINKS})
   ticketd_add_test(fuzz_${name} COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/corpus
-    DEPENDS replay_${name} LABELS unit long)
+    BUILD_DEPENDS replay_${name} LABELS unit long)
 endfunction()
 
 ticketd_fuzz_target(access SOURCES access/access.cpp LINKS access)
@@ -40,5 +40,5 @@ ticketd_fuzz_target(zookeeper SOURCES zookeeper/requests.cpp LINKS zookeeper tre
 if(NOT TICKETD_FUZZ)
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/nothing)
   ticketd_add_test(fuzz_needs_files COMMAND replay_http ${CMAKE_CURRENT_BINARY_DIR}/nothing
-    DEPENDS replay_http LABELS unit long PROPERTIES WILL_FAIL TRUE)
+    BUILD_DEPENDS replay_http LABELS unit long PROPERTIES WILL_FAIL TRUE)
 endif()

@@ -10,9 +10,9 @@ ticketd_test(jepsen
   LABELS long)
 
 ticketd_python_test(jepsen_command command_test.py ARGUMENTS $<TARGET_FILE:ticketd-jepsen>
-  DEPENDS ticketd-jepsen)
+  BUILD_DEPENDS ticketd-jepsen LABELS usual)
 ticketd_python_test(jepsen_rootless rootless_test.py ARGUMENTS $<TARGET_FILE:test_jepsen>
-  DEPENDS test_jepsen LABELS long)
+  BUILD_DEPENDS test_jepsen LABELS long)
 
 ticketd_test(jepsen_cluster
   SOURCES cluster_test.cpp
@@ -23,7 +23,7 @@ add_dependencies(test_jepsen_cluster ticketd)
 
 function(jepsen_run_test name label)  # runs the given classes or tests of run_test.py
   ticketd_python_test(${name} run_test.py ARGUMENTS $<TARGET_FILE:ticketd-jepsen> ${ARGN}
-    DEPENDS ticketd-jepsen ticketd LABELS ${label})
+    BUILD_DEPENDS ticketd-jepsen ticketd LABELS ${label})
 endfunction()
 if(TICKETD_SANITIZE)  # two runs are enough to show nodes under faults
   jepsen_run_test(jepsen_run long Run.test_a_run_on_virtual_hosts_with_tls_passes InTurn)

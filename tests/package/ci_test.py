@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The gate, scripts/test and scripts/search run the right tests, and hide no failure or skipped
 case. The scripts, CMake and CTest are real, but the project is tiny, and other scripts only record
 their arguments."""
@@ -13,10 +14,10 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 REAL = (".ci/run", "CMakePresets.json", "cmake/Tests.cmake", "scripts/search", "scripts/test",
-        "scripts/testing.sh", "tests/process/released/commits", "tests/process/support/tiers.py",
+        "scripts/test-all", "tests/process/released/commits", "tests/process/support/tiers.py",
         "tests/process/support/packages.py", "tests/process/support/isolation.py",
-        "tests/process/support/pace.py", "tests/run_cases.py")
-GATE_STEPS = ("demo", "setup", "last-release", "lint", "fault-run")
+        "tests/process/support/pace.py", "tests/list_tests.py", "tests/run_cases.py")
+GATE_STEPS = ("demo", "setup", "last-release", "fault-run")
 FURTHER_STEPS = ("applications", "tryton", "jepsen", "planted-bugs", "kubernetes")
 RECORD = """#!/bin/sh
 echo "${0##*/}" "$@" >>"$CALLS"
@@ -25,17 +26,19 @@ echo "${0##*/}" "$@" >>"$CALLS"
 """
 STAND_INS = {**{f"scripts/{name}": RECORD for name in GATE_STEPS + FURTHER_STEPS},
              **dict.fromkeys(("bench/compare", "bench/cost", "bench/limits", "compiler"), RECORD),
-             "scripts/demo": RECORD + "cmake --preset release",
-             "scripts/when-idle": '#!/bin/sh\nexec "$@"'}
+             "tests/process/CMakeLists.txt": "ticketd_programs_fixture(process usual program)\n"
+                                             "ticketd_discover_tests(process TIMEOUT 60)"}
 PROJECT = """
 cmake_minimum_required(VERSION 4.4)
 project(tiny NONE)
 set(TICKETD_PYTHON3 /usr/bin/python3)
+set(CMAKE_TEST_BUILD_DEPENDS ON)
 include(cmake/Tests.cmake)
 enable_testing()
-add_custom_target(program COMMAND ${PROJECT_SOURCE_DIR}/compiler)
-ticketd_python_test(cases tests/process/cases_test.py)
-ticketd_add_test(compiled COMMAND true DEPENDS program LABELS unit threads)
+add_custom_target(program COMMAND ${PROJECT_SOURCE_DIR}/compiler program)
+add_custom_target(further COMMAND ${PROJECT_SOURCE_DIR}/compiler further)
+add_subdirectory(tests/process)
+ticketd_add_test(compiled COMMAND true BUILD_DEPENDS further LABELS unit threads)
 ticketd_add_test(sim_more_seeds COMMAND true LABELS long)
 ticketd_add_test(sim_more_mixes COMMAND true LABELS long)
 """
@@ -43,6 +46,7 @@ GROUP = """
 cmake_minimum_required(VERSION 4.4)
 project(tiny CXX)
 set(TICKETD_SOURCES_PER_FILE 0)
+set(CMAKE_TEST_BUILD_DEPENDS ON)
 include(cmake/Tests.cmake)
 enable_testing()
 function(ticketd_compile_as)
@@ -55,9 +59,10 @@ add_subdirectory(tests)
 """
 COMMIT = "git -c user.name=a -c user.email=a@example.com commit --allow-empty -aqm Change"
 DOCTEST = "#include <doctest/doctest.h>\n"
-# Split, so that CMake does not take this file for one with marked or seeded cases.
-MARK, SEEDED = "@ti" + "er", "seeded" + "_random"
+# Split, so that list_tests.py does not take this file for one with marked or seeded cases.
+MARK, SEEDED, LABELS = "@ti" + "er", "seeded" + "_random", "# ctest:"
 CASES = f"""# uses {SEEDED}
+{LABELS} usual sanitizers
 import os, unittest
 from support.packages import require
 from support.tiers import tier
@@ -102,8 +107,7 @@ class TinyProject(unittest.TestCase):
         """Returns the output of the command, and sets self.calls."""
         calls = self.tree / "calls"
         calls.write_bytes(b"")
-        # Steps in the background inherit descriptor 3, so this also waits for them to end.
-        done = subprocess.run(f"env --default-signal {command} 2>&1 3>&1", shell=True,
+        done = subprocess.run(f"env --default-signal {command} 2>&1", shell=True,
                               cwd=self.tree, check=False, stdout=subprocess.PIPE, text=True,
                               env={"PATH": os.environ["PATH"], "CALLS": calls, **variables})
         self.assertEqual(code, done.returncode, f"{variables}\n{done.stdout}")
@@ -117,14 +121,14 @@ class TinyProject(unittest.TestCase):
 class Gate(TinyProject):
     def test_it_begins_with_both_commands_of_the_readme_as_they_are_typed(self):
         typed = re.findall(r"(?m)^    (scripts/.*?) +#", (ROOT / "README.md").read_text("utf-8"))
-        steps = re.findall(r"(?m)^scripts/.*", (ROOT / ".ci/run").read_text("utf-8"))
+        steps = re.findall(r"(?m)^step (.*)", (ROOT / ".ci/run").read_text("utf-8"))
         self.assertEqual(typed, steps[:2])
 
     def test_it_runs_two_tiers_once_with_fixed_seeds_and_the_last_release(self):
         said = self.assert_exit(0, ".ci/run", TICKETD_TEST_SEED="77")
         self.assertEqual(["case one fixed", "case gate fixed", "last-release"],
                          [call for word in ("case", "last") for call in self.calls if word in call])
-        self.assertIn("summary of the asan build", said)
+        self.assertRegex(said, "(?s)build/asan.* compiled .* Passed")
 
     def test_it_fails_if_any_step_fails(self):
         for step in (*GATE_STEPS, "compiler", "one", "gate"):
@@ -133,21 +137,37 @@ class Gate(TinyProject):
 
 class Tests(TinyProject):
     def test_the_usual_tests_need_few_packages_and_no_release(self):
-        self.assertIn("skipped cases: 0", self.assert_exit(0, "scripts/test"))
-        self.assertEqual(["setup --only usual", "compiler", "case one fixed"], self.calls)
+        said = self.assert_exit(0, "scripts/test")
+        self.assertEqual(["setup --only usual", "compiler program", "case one fixed"], self.calls)
+        self.assertNotIn("skipped", said)
+        self.assertIn(".ci/run", said.splitlines()[-2])
+
+    def test_cmake_alone_builds_and_tests_each_preset(self):
+        for preset, cases in (("usual", ["one"]), ("gate", ["gate"]),
+                              *((name, ["one", "gate", "long"])
+                                for name in ("release", "dev", "debug", "asan", "tsan"))):
+            self.assert_exit(0, f"cmake --workflow --preset {preset}")
+            self.assertCountEqual(cases, self.cases(), preset)
+            self.assert_exit(0, f"cmake --build --preset {preset}")
+            self.assert_exit(8, f"ctest --preset {preset}", FAILING=cases[0])
 
     def test_a_name_builds_installs_and_runs_only_what_it_selects(self):
-        self.assert_exit(0, "scripts/test cases")
-        self.assertEqual(["setup --only usual", "case one fixed"], self.calls)
-        self.assert_exit(0, "scripts/test compiled 'cases_*'")
+        self.assert_exit(0, "scripts/test process_cases")
+        self.assertEqual(["setup --only usual", "compiler program", "case one fixed"], self.calls)
+        self.assert_exit(0, "scripts/test compiled 'process_cases_*'")
         self.assertCountEqual(["gate", "long"], self.cases())
-        self.assertIn("setup", self.calls)
+        self.assertLessEqual({"setup", "compiler further"}, {*self.calls})
 
     def test_the_summary_counts_each_skipped_case_with_its_reason(self):
         for count, place in ((1, "CASE"), (2, "FIXTURE")):
             said = self.assert_exit(0, "scripts/test", **{
                 place: "print('.' * 10**6); raise unittest.SkipTest('no namespaces')"})
-            self.assertRegex(said, rf"cases: {count}\n +{count}  no namespaces \(in cases\)\n$")
+            self.assertRegex(said, rf"\n +{count} skipped: no namespaces\n")
+
+    def test_a_wrong_label_fails_instead_of_hiding_its_file(self):
+        for labels in ("usaul", "usual long"):
+            self.write("tests/process/other_test.py", f"{LABELS} {labels}")
+            self.assertIn("other_test.py: give", self.assert_exit(1, "scripts/test"))
 
     def test_a_missing_package_is_a_failure(self):
         for place in ("CASE", "FIXTURE"):
@@ -163,14 +183,14 @@ class Tests(TinyProject):
                 reason = isolation.enter_namespaces(network=True)
             assert before == os.readlink("/proc/self/ns/net")
             self.skipTest(reason)""")
-        self.assertIn("1  cannot create namespaces", said)
+        self.assertIn("1 skipped: cannot create namespaces", said)
 
     def test_a_test_fails_if_it_has_no_cases_or_would_leave_some_out(self):
         for text, words in (("import unittest; unittest.main()", "has no case"),
                             (CASES.replace('("gate")', "('gate')"), "no test runs test_in_the"),
                             (CASES.replace('"FIXTURE", ""', '"", "exit(0)"'), "has ended")):
             self.write("tests/process/cases_test.py", text)
-            self.assertIn(words, self.assert_exit(1, "scripts/test cases"))
+            self.assertIn(words, self.assert_exit(1, "scripts/test process_cases"))
 
     def test_each_unit_test_of_a_group_runs_the_cases_of_all_its_sources(self):
         self.write("CMakeLists.txt", GROUP)
@@ -195,16 +215,15 @@ class Tests(TinyProject):
             ticketd_test(costly COSTLY SOURCES ../main.cpp)""")
         for preset, name, tests in (("release", "unit", ["plain", "costly"]),
                                     ("asan", "unit", ["plain"]),
-                                    ("asan", "usual", ["plain", "plain_slow", "costly"])):
+                                    ("asan", "gate", ["plain", "plain_slow", "costly"])):
             self.assert_exit(0, f"cmake --preset {preset}")
-            said = self.assert_exit(
-                0, f"bash -c 'source scripts/testing.sh; select_tests {preset} {name}'")
-            self.assertCountEqual(tests, re.findall(r"(?m)^\w+", said))
+            said = self.assert_exit(0, f"ctest --preset {preset} --show-only -L {name}")
+            self.assertCountEqual(tests, re.findall(r"#\d+: (\w+)", said))
 
     def test_wrong_arguments_run_no_test(self):
-        for command in (".ci/run --all", "scripts/test --al", "scripts/test cases --all",
-                        "scripts/test --all cases", "scripts/test --preset", "scripts/test case",
-                        "scripts/test --preset fast", "scripts/test typo cases",
+        for command in (".ci/run --all", "scripts/test --al", "scripts/test unit --all",
+                        "scripts/test --all unit", "scripts/test --preset", "scripts/test process",
+                        "scripts/test --preset fast", "scripts/test typo usual",
                         "scripts/test program", "scripts/search", "scripts/search 1h",
                         "scripts/search 1 typo", "scripts/search 1 compiled"):
             self.assert_exit(2, command)
@@ -216,10 +235,6 @@ class FullRun(TinyProject):
         super().setUp()
         self.write(".gitignore", "build\ncalls\n")
         self.assert_exit(0, f"git init -q && {COMMIT}")
-
-    def steps(self):
-        """Leaves out the compiler, which also runs in the background."""
-        return [call for call in self.calls if call != "compiler"]
 
     def test_all_runs_each_tier_and_step_and_names_what_failed_at_the_end(self):
         self.assert_exit(0, "scripts/test --all")
@@ -233,25 +248,12 @@ class FullRun(TinyProject):
     def test_an_interrupted_step_ends_the_whole_run(self):
         for command in ("scripts/test --all", "scripts/search 60"):
             self.assertNotIn("repeat", self.assert_exit(130, command, INTERRUPTED="fault-run"))
-            self.assertIn("fault-run", self.steps()[-1])
-
-    def test_all_reports_a_failed_build_in_the_background_with_the_step_that_needs_it(self):
-        said = self.assert_exit(1, "scripts/test --all", FAILING="compiler")
-        self.assertEqual([f"scripts/test --preset {preset}"
-                          for preset in ("release", "tsan threads", "asan")],
-                         said.partition("steps failed\n")[2].splitlines())
-
-    def test_an_interruption_ends_the_builds_in_the_background(self):
-        os.mkfifo(self.tree / "compiling")
-        self.write("compiler", '#!/bin/sh\necho >../../compiling; sleep 60; echo late >>"$CALLS"')
-        self.write("scripts/tryton", "#!/bin/sh\ncat compiling")
-        self.assert_exit(130, "scripts/test --all", INTERRUPTED="fault-run")
-        self.assertNotIn("late", self.calls)
+            self.assertIn("fault-run", self.calls[-1])
 
     def test_all_continues_after_an_interruption_and_remembers_a_failure(self):
         self.assert_exit(130, "scripts/test --all", FAILING="tryton", INTERRUPTED="fault-run")
         said = self.assert_exit(1, "scripts/test --all")
-        self.assertRegex(self.steps()[0], "^fault-run")
+        self.assertRegex(self.calls[0], "^fault-run")
         self.assertTrue(said.endswith("steps failed\nscripts/tryton\n"), said)
         self.assert_exit(0, "scripts/test --all")
         self.assertIn("tryton", self.calls)

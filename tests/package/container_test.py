@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long slow
 """Builds the image of a release on a bare Debian 13, and runs it as docs/operating/installing.md
 says: with the Compose file, and with `docker run`.
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The Debian package that `cpack` creates passes lintian and is reproducible."""
 
 import os

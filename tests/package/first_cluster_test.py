@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Types the commands of docs/operating/cluster.md on three minimal Debian systems, and then the
 runbooks for a restore and a new machine. The real cron runs the nightly job of
 docs/locks/command.md."""

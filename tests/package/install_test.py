@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """`cmake --install` puts working files where Linux expects them."""
 
 import gzip

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Runs the workflow for a tag, with stand-ins for GitHub and for the tools that other tests run.
 It must publish a complete release, or none."""
 
@@ -56,7 +57,7 @@ TOOLS = {"gh": GH,
          "python3": 'built "$6/ticketd-7.8.9-py3-none-any.whl"',
          "mvn": 'built "$4/target/ticketd-7.8.9.jar"; built "$4/target/ticketd-7.8.9-sources.jar"',
          "tar": 'built "$2"',
-         "cmake": "built build/release/ticketd-7.8.9-linux-$machine.tar.gz",
+         "cmake": "built build/package/ticketd-7.8.9-linux-$machine.tar.gz",
          "cpack": "built ticketd_7.8.9_$dpkg_arch.deb; built ticketd-dbgsym_7.8.9_$dpkg_arch.ddeb",
          "buildah": '[[ $1 != push ]] || built "$(cut -d: -f2 <<<"$3")"'}
 

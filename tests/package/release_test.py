@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The workflows are valid, and all parts of a release have the same version."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long slow
 """ticketd in a minimal Debian system. The package is installed, used as in the README, upgraded,
 and purged. Then a clone is built, installed and used the same way."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The scripts install only what is needed, and CMake builds with what a system has. Nothing is
 installed here; container_test.py installs with the real apt."""
 
@@ -252,6 +253,10 @@ class Configuration(InDirectory):
         said = self.configure(*WITHOUT_TEST_PACKAGES, "-DCMAKE_DISABLE_FIND_PACKAGE_Lua=ON")
         self.assertIn("building without scripts", said)
         self.assertIn("No tests", said)
+        tested = subprocess.run(["ctest", "--test-dir", self.directory / "build",
+                                 "--output-on-failure"], check=False, capture_output=True, text=True)
+        self.assertNotEqual(0, tested.returncode)
+        self.assertIn("run scripts/setup", tested.stdout)
         self.assertIsNone(re.search(r"dashboard\.py|liblua|test_redis", self.rules()))
 
     def test_an_lmdb_other_than_0_9_is_refused(self) -> None:

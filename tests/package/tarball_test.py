@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The tarball needs only glibc from the system, and can be installed as a service."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """The version is derived from git tags, and written only when it changes."""
 
 import re

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Access control with common clients, while access files change, and without an access file."""
 
 import signal

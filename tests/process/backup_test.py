@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Backups of a running cluster, and clusters that are restored from them."""
 
 import shutil

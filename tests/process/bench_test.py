@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """`ticketd bench` against real clusters: it finds the leader, counts correctly, and survives
 failovers."""
 

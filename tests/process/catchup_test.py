@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long threads
 """While followers catch up, the leader keeps serving with bounded disk and memory use."""
 
 import itertools

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """What the Helm chart renders. scripts/kubernetes runs it on a real Kubernetes."""
 
 import base64

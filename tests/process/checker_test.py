@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """The checker reports every violation, and accepts histories that are linearizable."""
 
 import random

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Two databases share a series, and take numbers inside their transactions while everything fails.
 TICKETD_TEST_SCALE=20 makes 10,000 attempts."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Checks that no client can disturb the other clients of a cluster.
 
 What happens: one client leaves, crashes or sends nonsense. Meanwhile others watch znodes, wait for

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """The TLS certificate of the client ports can be renewed while the node runs."""
 
 import os

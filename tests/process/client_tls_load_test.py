@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long sanitizers alone
 """A failover with thousands of TLS clients.
 
 TICKETD_TEST_TLS_CLIENTS sets their number. A node accepts 10,000 connections per protocol."""

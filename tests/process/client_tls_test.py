@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """TLS on the ports for clients: with common clients, and while it is switched on and off."""
 
 import re

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers slow
 """Nodes that are started with a --cluster list. One command line serves both for bootstrapping and
 for restarts."""
 

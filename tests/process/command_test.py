@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """The command line: client commands, options and their spellings, exit codes, addresses."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long benchmarks
 """The parts of bench/compare and bench/cost that their smoke tests do not reach."""
 
 import importlib

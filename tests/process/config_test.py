@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Options from the environment and from a file, and reloading them with SIGHUP."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """`ticketd copy-tree` copies a tree from one cluster to another while clients use it."""
 
 import json

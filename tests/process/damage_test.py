@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# ctest: long
 """Damages one file of one node in each trial, and checks the promise of docs/operating/recovery.md:
 no client gets a wrong answer, the others keep serving, and the node repairs itself.
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """With --debug, the logs of the nodes explain a change of leader."""
 
 import signal

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """The data directory is never deleted by accident and never shared. Also covers lost data and full
 disks."""
 

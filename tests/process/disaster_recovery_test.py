@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers slow
 """No number is issued twice, however many recoveries and restores follow each other.
 
 `ticketd recover` and `ticketd restore` make each sequence skip --forward numbers. They must count

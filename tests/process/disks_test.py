@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Disks that hang or fail under a running node, and directories that are deleted."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """django_tables_test.py also passes with the newest Django and PostgreSQL."""
 
 import django_tables_test

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The Django application in examples/billing runs on PostgreSQL as docs/invoices/django.md says.
 Each committed invoice gets one number, and no request fails or waits long because of ticketd."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers
 """While nodes are killed, clients with idempotency keys send requests to random nodes, often
 disconnect before the response, and retry. Each key gets exactly one number, and the sequences have
 no gaps."""

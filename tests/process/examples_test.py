@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The command lines of examples/take.*, and copies of those files. The table of behavior tests the
 clients that they use."""
 

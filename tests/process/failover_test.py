@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual threads
 """Nodes are killed, paused, stopped and restarted while sixteen clients take tickets. No ticket is
 issued twice or lost, real-time order is kept, and service resumes."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Commands pay neither a connection nor a round trip for each small piece of their work."""
 
 import contextlib

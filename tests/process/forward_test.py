@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Redis clients at nodes that forward their requests to the leader (--redis-forward)."""
 
 import threading

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A cluster begins only when somebody says so: nodes that have lost their data never repeat its
 numbers by starting over."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """A member that runs but stores nothing does not count. Once the status says "may lose 1" again,
 the cluster survives the loss of another node."""
 

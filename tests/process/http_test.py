@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """HTTP responses of leaders and followers, and the limits for requests."""
 
 import os

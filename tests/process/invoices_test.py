@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """With examples/invoices.py, every invoice has one number and every number is accounted for: in
 each race, and while workers and nodes are killed, and the cluster or a database is restored."""
 

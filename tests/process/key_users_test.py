@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """An idempotency key belongs to its user: in each protocol, at each node, and across the activation
 of the log format that stores users."""
 

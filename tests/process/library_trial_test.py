@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: harness
 """Processes of all four libraries share a sequence and a lock while everything fails. The checkers
 of ticketd-jepsen judge the results. TICKETD_TEST_SCALE=5 makes five rounds of the faults."""
 

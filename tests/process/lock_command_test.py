@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """`ticketd lock` and `ticketd unlock`: exit codes, queues, failover, and lost locks."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Checks how `ticketd lock` treats its job: the command, and all processes that the command starts.
 
 What happens: jobs get signals or lose their lock, on a host, in sandboxes and in a terminal.

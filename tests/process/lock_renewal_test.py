@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Checks that `ticketd lock` keeps its lock, or its place in the queue, for as long as it can.
 
 What happens: replies come late or get lost, members fail or are replaced, or a wait is long.

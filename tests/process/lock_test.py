@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers
 """Locks over HTTP, at the leader and at followers."""
 
 import itertools

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A node's log: readers that stall or exit, closed streams, log rotation, and the JSON format."""
 
 import fcntl

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Nodes with mapped ports, like those of containers. Members and clients reach them through proxies
 at a different address, which may be far away."""
 

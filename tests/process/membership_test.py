@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers slow
 """Cluster membership: joining, leaving, removal, replacement, and new addresses."""
 
 from support.checker import DONE

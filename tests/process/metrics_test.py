@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Metrics, alert rules and the dashboard, with a real Prometheus, and the health probes."""
 
 import importlib.util

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Members that are known by host names are found after their addresses have changed."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """If `recover` or `restore` has seen invoices in other data, `resume` does not issue them again.
 
 keep_test.py has the same rule for `keep`, and tries more lists."""

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The links of support/network.py do what tests ask of them, and bench/distance uses them."""
 
 import re

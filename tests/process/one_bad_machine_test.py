@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Whatever is wrong with one machine, the others issue numbers, and no client gets a wrong answer.
 Each trouble lasts until clients were served, so these tests do not depend on speed.
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A real cluster behaves as /openapi.json describes. Each operation is called with each parameter,
 at its limits and beyond them, and must return a status, headers and a body that the document
 describes. Everything that the document does not describe is refused."""

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Users of tidwall's and willemt's ticketd keep their start lines, and never begin again at 1."""
 
 import ctypes

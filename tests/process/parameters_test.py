@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Every route obeys or refuses each of its parameters, however it is sent. The routes and their
 parameters come from /openapi.json."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """No parser's work grows faster than its input.
 
 Each parser gets its worst shapes of input at its size limit, and the same number of bytes as 16

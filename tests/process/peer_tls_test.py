@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: threads
 """Authentication and encryption between members, with a cluster key or certificates."""
 
 import base64

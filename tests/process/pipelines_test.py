@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Checks that pipelining changes no reply, over the Redis protocol and over HTTP.
 
 What happens: clients send random pipelines to a leader and to followers, cut into writes at random

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long alone
 """A leader is replaced if requests wait and another voter would do better. Otherwise it stays, and
 a node that has too much to do says so in time."""
 

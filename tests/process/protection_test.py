@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """No node is open, or keeps its numbers in memory, by accident. A cluster is closed under load, on
 this release and before its upgrade. tests/cli/protection_test.cpp has the table of options."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """The configurations in docs/operating/proxies.md work with the real nginx and
 HAProxy: through restarts, with long waits for a lock, and without taking a number twice."""
 

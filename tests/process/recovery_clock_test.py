@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """`ticketd recover` and `ticketd restore` have no default distance, and can raise ids to the clock.
 
 tests/replica/recovery_history_test.cpp tries many more orders of recoveries."""

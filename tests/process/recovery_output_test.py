@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """`ticketd restore` and `ticketd recover` spare a user of series the details of unused services.
 
 backup_test.py and zookeeper_test.py check the line about ZooKeeper."""

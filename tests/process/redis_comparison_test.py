@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """ticketd answers like a real redis-server, or with an error that docs/reference/redis.md explains.
 
 Both servers get the same random commands, transactions and scripts. Their replies must be equal,

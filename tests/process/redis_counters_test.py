@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Counters over the Redis protocol: what differs from Redis, and what only a cluster can show.
 redis_comparison_test.py checks the ordinary replies, and clients that race for a counter."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Locks over the Redis protocol, with redis-py's Lock and with plain commands."""
 
 import logging

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers
 """The Redis protocol with redis-cli, redis-benchmark, redis-py, and pipelines."""
 
 import logging

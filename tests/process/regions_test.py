@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Members that are far apart know their distances, and use them without any option."""
 
 import json

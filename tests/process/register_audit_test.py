@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """What an auditor needs from the pages: a login, the proof, the exceptions, and a printout."""
 
 import base64

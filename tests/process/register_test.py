@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """The pages under /register, and the download of a register of any size."""
 
 import base64

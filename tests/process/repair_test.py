@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long sanitizers slow
 """A node with damaged data, or with an old copy of its directory, repairs itself. If it cannot, it
 keeps its files and gives advice that works."""
 

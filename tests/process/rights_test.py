@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Checks which permission each route and command requires, with a user for each permission."""
 
 import itertools

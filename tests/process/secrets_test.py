@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Cluster keys and tokens reach neither other users nor messages."""
 
 import os

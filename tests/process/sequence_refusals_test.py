@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A healthy cluster refuses takes if a sequence is behind its application, or if the table of
 idempotency keys is full. The operators learn of both."""
 

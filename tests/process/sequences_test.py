@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers
 """Sequences over HTTP: ranges, advancing, idempotency keys and reads, at the leader and at a
 follower, which forwards requests."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Batches of takes over HTTP and the Redis protocol. api_model_test.py checks their rules."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A take with `highest` is refused if the series has fallen behind its application, whatever the
 cause, and the operators learn of it. See docs/invoices/register.md#the-register-is-behind."""
 

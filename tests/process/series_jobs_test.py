@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """What a job needs from the commands that read a list."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A user moves from another system to ticketd, and none of its numbers is issued again.
 
 A careful user runs the command that the first attempt prints, and must get the old system's exact

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """When a command asks about a list, when it only warns, and when it says nothing."""
 
 import re

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """After a restore, a series issues no new number until it is resumed with a trustworthy list.
 
 The tests restore a backup that lacks the last numbers, and give lists of documents to `ticketd

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """An import can be replaced until ticketd uses the series. See docs/invoices/moving-in.md.
 
 tests/services/series/replacement_test.cpp interrupts a replacement after each request."""

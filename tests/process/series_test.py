@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers
 """Series over HTTP, the Redis protocol and the command line."""
 
 import csv

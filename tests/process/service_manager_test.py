@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Nodes report their state to systemd. This test receives the messages on the socket in
 NOTIFY_SOCKET."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Commands that root runs for the node of the installed service, which has its own user."""
 
 import grp

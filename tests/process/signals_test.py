@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Signals to a node that starts or shuts down. signal_phases_test.py has the general check."""
 
 import os

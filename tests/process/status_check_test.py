@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """`ticketd status --check` fails if clients cannot connect, and has the status page's warnings."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long sanitizers
 """The status page for browsers, and the status as JSON for programs."""
 
 import json

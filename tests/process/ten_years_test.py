@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long sanitizers slow
 """Ten years of a series with ordered dates, which a shop and a workshop share. Both use
 examples/invoices.py, each with its own database. The test prints a transcript for an auditor."""
 

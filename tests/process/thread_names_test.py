@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Each thread of a node has the name that the manual gives it, and the process keeps its own."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Unix sockets for HTTP, Redis and ZooKeeper clients."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A script's variable is unset, so its request has a null or an empty value. If the request cannot
 be undone, it must be refused, and never do more than was meant."""
 

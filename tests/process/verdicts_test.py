@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """A node tells damaged data from a damaged log that nothing needs, from a lost journal record, and
 from a check that did not finish."""
 

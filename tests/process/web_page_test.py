@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """A web page cannot make a visitor's browser take numbers from a node, on any port."""
 
 import json

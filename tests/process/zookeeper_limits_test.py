@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: sanitizers
 """Large replies, and limits for ZooKeeper clients that zookeeper_exact_limits_test.py lacks."""
 
 import socket

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: usual sanitizers slow
 """ZooKeeper's protocol: byte by byte, and with common clients during failures."""
 
 import logging

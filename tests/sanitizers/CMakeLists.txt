@@ -7,7 +7,7 @@ endif()
 function(sanitizer_catches fault report)
   ticketd_add_test(sanitizer_catches_${fault}
     COMMAND sanitizer_bait ${fault}
-    DEPENDS sanitizer_bait
+    BUILD_DEPENDS sanitizer_bait
     LABELS unit ${ARGN})
   set_tests_properties(sanitizer_catches_${fault} PROPERTIES PASS_REGULAR_EXPRESSION "${report}")
 endfunction()

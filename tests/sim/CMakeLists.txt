@@ -1,5 +1,5 @@
 # The simulator. Everything except main() is a library, so that tests can link it.
-ticketd_library(sim COLD
+ticketd_library(sim WARM PARTS 3
   SOURCES checks/availability_checks.cpp checks/convergence_checks.cpp checks/election_checks.cpp
           checks/liveness_checks.cpp checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp
           checks/recovery_check.cpp checks/reference_log.cpp checks/refusal_checks.cpp
@@ -25,10 +25,10 @@ ticketd_library(sim COLD
           tree/tree_drills.cpp tree/tree_request_kinds.cpp tree/tree_workload.cpp
           calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
           statistics.cpp workload.cpp
-  LINKS models replica net store ticket tree lock series services raft base
+  LINKS models replica recovery net store ticket tree lock series services raft base
         CLI11::CLI11 spdlog::spdlog)
 # One model for each service. tests/services uses them too.
-ticketd_library(models COLD
+ticketd_library(models WARM
   SOURCES lock/lock_model.cpp series/number_texts.cpp series/one_series_batches.cpp
           series/one_series_closings.cpp series/one_series_replacements.cpp
           series/one_series_definitions.cpp
@@ -56,31 +56,31 @@ ticketd_test(sim TIMEOUT 1500
 ticketd_test_needs_a_core(sim)
 
 function(seeds_test name)  # arguments of seeds_test.py, options
-  ticketd_python_test(sim_${name} seeds_test.py DEPENDS ticketd-sim
+  ticketd_python_test(sim_${name} seeds_test.py BUILD_DEPENDS ticketd-sim
     ARGUMENTS $<TARGET_FILE:ticketd-sim> ${ARGN})
 endfunction()
 
-seeds_test(usage usage)
+seeds_test(usage usage LABELS usual)
 set(mixes ${CMAKE_CURRENT_SOURCE_DIR}/mixes)
 if(TICKETD_SANITIZE)
   seeds_test(seeds seeds 2 0)
   seeds_test(mixes mixes ${mixes} 1 0)
   seeds_test(founding founding 500 LABELS long)
 else()
-  seeds_test(seeds seeds 8 0 LABELS seeded)
-  seeds_test(mixes mixes ${mixes} 3 0 LABELS seeded)
+  seeds_test(seeds seeds 8 0 LABELS usual seeded)
+  seeds_test(mixes mixes ${mixes} 3 0 LABELS usual seeded)
   seeds_test(more_seeds seeds 20 8 LABELS long seeded)
   seeds_test(more_mixes mixes ${mixes} 15 3 LABELS long seeded)
   seeds_test(founding founding 20000 LABELS long seeded)
   # Seeds that once found a bug.
   seeds_test(regression_seeds regression ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds LABELS long)
 endif()
-ticketd_python_test(sim_no_queue_escapes holds_nothing_test.py)
-ticketd_python_test(sim_planted_bugs_fit planted_bugs.py ARGUMENTS check)
-ticketd_python_test(sim_planted_bugs planted_bugs_test.py LABELS gate)
+ticketd_python_test(sim_no_queue_escapes holds_nothing_test.py LABELS usual)
+ticketd_python_test(sim_planted_bugs_fit planted_bugs.py ARGUMENTS check LABELS usual)
+ticketd_python_test(sim_planted_bugs planted_bugs_test.py)
 
 # Known bugs of Raft implementations, one scenario each.
 ticketd_python_test(sim_scenarios scenarios_test.py
   ARGUMENTS $<TARGET_FILE:ticketd-sim> ${CMAKE_CURRENT_SOURCE_DIR}/scenarios
             ${PROJECT_SOURCE_DIR}/docs/internals/testing.md
-  DEPENDS ticketd-sim)
+  BUILD_DEPENDS ticketd-sim LABELS usual)

@@ -1,3 +1,3 @@
-ticketd_library(jute
+ticketd_library(jute GROUP tree
   SOURCES message.cpp
   LINKS base)
