@@ -13,7 +13,8 @@
 # The sources of a library are compiled together, as one file, because they share headers and
 # templates. For the same reason, a small library joins a GROUP, which is named after one of its
 # libraries. A large one is compiled in PARTS, so that no file takes much more than a minute. Local
-# names must be unique within a library or a group.
+# names must be unique within a library or a group. A function with [[gnu::flatten]] inlines all that
+# its file defines, so never group its library with a large one that it calls.
 #
 # A SLOW_HEADER takes longer to compile than the sources that include it. In the preset `dev`, it is
 # precompiled, and the sources are compiled one by one.

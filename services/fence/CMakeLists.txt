@@ -1,3 +1,3 @@
-ticketd_library(fence GROUP base
+ticketd_library(fence GROUP services
   SOURCES state_machine.cpp
   LINKS services raft base)

@@ -1,4 +1,4 @@
-ticketd_library(ticket GROUP base
+ticketd_library(ticket
   SOURCES answers.cpp batching.cpp command.cpp import.cpp issuer.cpp state_machine.cpp queries.cpp
           records.cpp troubles.cpp
   LINKS services raft metrics base)

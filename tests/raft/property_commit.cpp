@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <tuple>
 #include <vector>
 
 #include "raft/node.h"
@@ -65,7 +66,7 @@ class LoneLeader {
     node_->saved(now_, save.id);
   }
 
-  void propose() { node_->propose(now_, std::string(between(0, 9), 'c')); }
+  void propose() { std::ignore = node_->propose(now_, std::string(between(0, 9), 'c')); }
 
   /// Acknowledges a random append, possibly late, twice or out of order.
   void acknowledge() {

@@ -1,4 +1,4 @@
-ticketd_test(redis GROUP protocol
+ticketd_test(redis GROUP redis
   SOURCES
     commands_test.cpp
     documentation_test.cpp

@@ -2,7 +2,7 @@ ticketd_library(replica_fixture COLD SOURCES cluster.cpp fake_transport.cpp fake
   LINKS replica recovery spdlog::spdlog)
 ticketd_library(sites_fixture COLD SOURCES keep_run.cpp sites.cpp LINKS replica_fixture)
 
-ticketd_test(replica_recovery GROUP fence
+ticketd_test(replica_recovery GROUP recovery
   SOURCES recovery_history_test.cpp recovery_test.cpp restoration_test.cpp
   LINKS recovery store_fixture store)
 
@@ -17,7 +17,7 @@ ticketd_test(replica SLOW_CASES
           health_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_models GROUP fence COSTLY
+ticketd_test(replica_models GROUP recovery COSTLY
   SOURCES conditions_model_test.cpp limits_model_test.cpp waiting_model_test.cpp
   LINKS replica_fixture)
 

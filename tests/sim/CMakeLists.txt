@@ -1,6 +1,8 @@
 # The simulator. Everything except main() is a library, so that tests can link it.
 ticketd_library(sim WARM PARTS 3
-  SOURCES checks/availability_checks.cpp checks/convergence_checks.cpp checks/election_checks.cpp
+  SOURCES calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
+          statistics.cpp workload.cpp
+          checks/availability_checks.cpp checks/convergence_checks.cpp checks/election_checks.cpp
           checks/liveness_checks.cpp checks/oracle.cpp checks/oracle_disk.cpp checks/probes.cpp
           checks/recovery_check.cpp checks/reference_log.cpp checks/refusal_checks.cpp
           checks/totals_checks.cpp checks/upgrade_checks.cpp
@@ -23,8 +25,6 @@ ticketd_library(sim WARM PARTS 3
           ticket/ticket_request_kinds.cpp
           tree/tree_clients.cpp tree/tree_clients_reads.cpp tree/tree_clients_writes.cpp
           tree/tree_drills.cpp tree/tree_request_kinds.cpp tree/tree_workload.cpp
-          calls.cpp command.cpp events.cpp parallel.cpp plan.cpp run.cpp shrink.cpp simulation.cpp
-          statistics.cpp workload.cpp
   LINKS models replica recovery net store ticket tree lock series services raft base
         CLI11::CLI11 spdlog::spdlog)
 # One model for each service. tests/services uses them too.
