@@ -199,8 +199,9 @@ Status Keep::check_reached(const KeepPlan& plan) const {
     // After a jump to the clock, the ids are past whatever that cluster has issued.
     if (other.numbers || options_.has_forward || other.known.stop() == Stop::kSeries) continue;
     return Error{formatted(
-        "cannot read the numbers of {} ({}). Start a majority of its nodes, or give --forward: "
-        "clock skips whatever it has issued, and 0 is right only if nobody has used its numbers",
+        "cannot read the numbers of {} ({}). Start a majority of its nodes, with ticketd 2.0.0 or "
+        "later. Or give --forward: clock skips whatever it has issued, and 0 is right only if "
+        "nobody has used its numbers",
         name_of(other), other.silence)};
   }
   return {};

@@ -86,9 +86,8 @@ std::string next_steps(const replica::KeepPlan& done, const SuggestedCommands& c
   std::string text;
   for (const replica::OtherSide& other : done.others) {
     const std::string cluster = "The cluster at " + escaped(other.known.address);
-    text +=
-        cluster + (other.numbers ? " is fenced.\n"
-                                 : " was not reached, and stops only once it meets this one.\n");
+    text += cluster + (other.numbers ? " is fenced.\n"
+                                     : " was not reached, so it may still issue numbers.\n");
     text +=
         "It may have documents that this one lacks, so save them with `ticketd backup FILE` "
         "there.\nThen stop all its nodes, and on each run `ticketd drop` and `ticketd join`.\n";

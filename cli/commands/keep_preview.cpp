@@ -18,7 +18,14 @@ using replica::KeepPlan;
 using replica::OtherSide;
 
 std::string activity_of(const OtherSide& other) {
-  if (!other.status) return formatted("It does not answer: {}.\n", escaped(other.silence));
+  if (!other.status) {
+    return formatted(
+        "It does not answer: {}.\n"
+        "Nodes of ticketd 1.3.0 or earlier never answer, and keep cannot stop them. If it has "
+        "such\n"
+        "nodes, stop them first, or both clusters will issue the same numbers.\n",
+        escaped(other.silence));
+  }
   switch (replica::own_fence(*other.status).stop()) {
     case Stop::kNothing:
       return "Warning: it is SERVING clients now, and keep will stop it.\n";

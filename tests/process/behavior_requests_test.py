@@ -58,6 +58,15 @@ class Retries(RequestRows):
             self.assertEqual(("7", "7"), (series.take("a"), series.take("a")))
             self.assertEqual(1, silent.connections)
 
+    @row()
+    def test_a_node_that_falls_silent_on_a_reused_connection_costs_only_one_timeout(self):
+        kept_open = NUMBER.replace("Connection: close", KEEP_OPEN)
+        for silence in (SILENCE, kept_open[:-4]):
+            silent, other = self.serve(kept_open, silence), self.serve(NUMBER)
+            series = self.series(silent, other, timeout=2)
+            self.assertEqual(("7", "7"), (series.take("a"), series.take("a")))
+            self.assertEqual((2, 1), (len(silent.requests), len(other.requests)))
+
     @row(also=NEWEST)
     def test_a_response_that_drips_times_out(self):
         def drip(listener, beginning):

@@ -66,11 +66,11 @@ class AfterADisaster(KeepTest):
         self.cluster.kill(*self.old)
         self.assert_exit(0, follow(advice, "drop", self.old[0]))
 
-    @tier("long")
     def test_after_a_jump_to_the_clock_it_needs_no_answer_from_the_old_site(self):
         self.return_site("clock")
         self.cluster.kill(*self.old)
-        self.assertIn("was not reached", self.keep(self.far).err)
+        self.assertRegex(self.keep(self.far).err,
+                         "(?s)1.3.0 or earlier never answer.*not reached, so it may still issue")
         self.assert_goes_on(self.far)
 
     def test_the_old_site_moves_past_the_numbers_of_the_new_one_with_a_member_absent(self):

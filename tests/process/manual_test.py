@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# ctest: usual
+# ctest: usual slow
 """Runs the transcripts of the README and the manual: each command must print what the page shows.
 
     manual_test.py Pages.test_docs_invoices_resume     runs one page

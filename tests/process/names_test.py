@@ -208,5 +208,23 @@ class LateNames(ProcessTest):
         self.assertFalse(node.logged("is now shared:"))
 
 
+@unittest.skipIf(NO_NAMES, NO_NAMES)
+class SeveralAddresses(ProcessTest):
+    """Like localhost with IPv6, a name also has an address at which nothing listens."""
+
+    def test_commands_try_each_address_of_a_name(self):
+        # One node is at each address, so that the resolver's order does not matter.
+        nodes = [self.new_cluster().add(1, host=host, zookeeper=True).start()
+                 for host in ("127.0.0.2", "127.0.0.3")]
+        hosts = self.new_cluster().directory / "hosts"
+        hosts.write_text("".join(f"{node.host} both\n" for node in nodes), "ascii")
+        isolation.mount_file(hosts, "/etc/hosts")
+        self.addCleanup(isolation.unmount, "/etc/hosts")
+        for node in nodes:
+            self.assert_exit(0, ticketd("next", "--peer", f"both:{node.raft_port}"))
+        source, target = (f"both:{node.zookeeper_port}" for node in nodes)
+        self.assert_exit(0, ticketd("copy-tree", "--from", source, "--to", target))
+
+
 if __name__ == "__main__":
     main()

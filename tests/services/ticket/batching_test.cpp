@@ -192,7 +192,9 @@ TEST_CASE(
                               {Kind::kTake, "a", {3}, ""},
                               {Kind::kAdvance, "a", {9}, ""},
                               {Kind::kTake, "a", {4, 5}, ""},
-                              {Kind::kRemove, "a", {0}, ""}}});
+                              {Kind::kRemove, "a", {0}, ""}},
+                             /*wall_clock_s=*/0,
+                             /*keys_have_users=*/true});
   for (Waiter& each : group.waiters) each.done(Done{});
   CHECK(answered == std::vector<int>{0, 1, 7, 2, 3, 4, 5, 6, 8});
 }
