@@ -22,8 +22,8 @@ class Scanner {
  public:
   explicit Scanner(std::string_view line) : line_(line) {}
 
-  [[noreturn]] void fail(std::string what) const {
-    throw Malformed{formatted("byte {}: {}", at_ + 1, std::move(what))};
+  [[noreturn]] void fail(const std::string& what) const {
+    throw Malformed{formatted("byte {}: {}", at_ + 1, what)};
   }
 
   /// Returns the next byte that is neither white space nor a comma, or 0 at the end.

@@ -254,7 +254,8 @@ class Configuration(InDirectory):
         self.assertIn("building without scripts", said)
         self.assertIn("No tests", said)
         tested = subprocess.run(["ctest", "--test-dir", self.directory / "build",
-                                 "--output-on-failure"], check=False, capture_output=True, text=True)
+                                 "--output-on-failure"], check=False, capture_output=True,
+                                text=True)
         self.assertNotEqual(0, tested.returncode)
         self.assertIn("run scripts/setup", tested.stdout)
         self.assertIsNone(re.search(r"dashboard\.py|liblua|test_redis", self.rules()))

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: slow
 """The table of behavior: sequences. See support/behavior.py."""
 
 import functools

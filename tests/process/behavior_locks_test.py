@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: slow
 """The table of behavior: locks on real nodes. See support/behavior.py."""
 
 import functools

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: slow
 """The table of behavior: addresses, tokens, TLS and variables. See support/behavior.py."""
 
 from support import isolation

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: slow
 """The tables of Django's models keep their numbers on PostgreSQL and SQLite: whatever writes a row,
 and after migrations.
 

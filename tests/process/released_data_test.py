@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: slow
 """The recorded data of every release opens completely. README.md describes the recordings."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: slow
 """A program that follows the manual of the last release keeps working, after the steps of
 released/upgrade.toml. See "The last release's manual" in README.md.
 
