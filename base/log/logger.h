@@ -1,4 +1,4 @@
-// Writes lines to the program's log. Formats are those of base/text/format.h:
+// Writes lines to the program's log. Formats use the syntax of std::format:
 //
 //   logger::warn("node {} does not respond", id);
 #pragma once

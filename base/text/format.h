@@ -1,4 +1,4 @@
-// Builds messages from format strings, whose syntax is that of std::format:
+// Builds messages from format strings, with the syntax of std::format:
 //
 //   return Error{formatted("node {} does not answer at {}", id, address)};
 #pragma once
