@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# ctest: long
 """Runs bench/libraries briefly, and checks that a failed or wrong call ends it."""
 
 import contextlib
