@@ -22,6 +22,9 @@ inline constexpr LogFormat kSegmentsSince = 7;
 inline constexpr LogFormat kOldestWrittenLogFormat = 11;
 /// A recovery raises the tree's zxids to the clock.
 inline constexpr LogFormat kZxidsFromClockSince = 11;
-inline constexpr LogFormat kNewestLogFormat = 11;
+inline constexpr LogFormat kTimestampsSince = 12;
+/// The state has the addresses of the cluster that was recovered or restored.
+inline constexpr LogFormat kOldAddressesSince = 12;
+inline constexpr LogFormat kNewestLogFormat = 12;
 
 }  // namespace ticketd::raft

@@ -54,7 +54,7 @@ struct ReplicaOptions {
   raft::Micros verify_interval = 0;
   raft::Micros verify_after = 0;
   /// Returns the Unix time by this machine's clock, or 0 if it has none. See Clocks.
-  std::function<std::uint64_t()> wall_clock_ms = [] { return std::uint64_t{0}; };
+  std::function<std::uint64_t()> wall_clock_us = [] { return std::uint64_t{0}; };
   /// Returns the processor time that the process has used.
   std::function<raft::Micros()> processor_us = [] { return raft::Micros{0}; };
   /// One step of a verification reads this many records, or bytes. Only tests change them.

@@ -17,6 +17,7 @@
 #include "services/lock/records.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
+#include "services/timestamp/state_machine.h"
 #include "services/tree/records.h"
 
 namespace ticketd::replica {
@@ -72,8 +73,10 @@ bool include_series(std::vector<services::Record>& records, const RecoveryPlan& 
   return is_ahead;
 }
 
-bool has_fencing_number(const services::Record& record) {
-  return record.key == lock::kNumberKey || record.key == tree::kTotalsKey;
+/// Returns true if the record has a number above which the new cluster must continue.
+bool has_last_number(const services::Record& record) {
+  return record.key == lock::kNumberKey || record.key == tree::kTotalsKey ||
+         record.key == timestamp::kBoundKey;
 }
 
 /// Returns the last position up to which the log has every committed entry of its cluster. Entries
@@ -108,7 +111,7 @@ std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop
   batch.operations.push_back({ticket::Kind::kRaiseBeginning, "", {plan.beginning()}, {}});
   commands.push_back(ticket::encode(batch));
   std::vector<services::Record> records = plan.records;
-  if (stopped == fence::Stop::kSeries) std::erase_if(records, std::not_fn(has_fencing_number));
+  if (stopped == fence::Stop::kSeries) std::erase_if(records, std::not_fn(has_last_number));
   const services::Resumed now{plan.stamp_us, plan.clock_ms, plan.members.log_format()};
   for (const services::StateMachine* machine : machines().all()) {
     std::ranges::move(machine->recovery(records, now), std::back_inserter(commands));
@@ -188,7 +191,7 @@ void RecoveryPlan::add_record(const services::Record& record) {
     const std::string_view prefix = machine->recovery_prefix();
     if (!prefix.empty() && record.key.starts_with(prefix)) records.push_back(record);
   }
-  if (has_fencing_number(record)) records.push_back(record);
+  if (has_last_number(record)) records.push_back(record);
   // Fencing numbers begin at the clock in microseconds, and grow more slowly.
   if (record.key == lock::kNumberKey) {
     add_write(lock::decode_number(record.value).value_or(0) / 1'000'000);
@@ -239,7 +242,7 @@ bool RecoveryPlan::include(const RecoveryPlan& other) {
       other.last_index <= last_index) {
     return false;
   }
-  std::ranges::copy_if(other.records, std::back_inserter(records), has_fencing_number);
+  std::ranges::copy_if(other.records, std::back_inserter(records), has_last_number);
   uses_locks = uses_locks || other.uses_locks;
   uses_tree = uses_tree || other.uses_tree;
   const std::optional<std::uint64_t> unknown_here = last_of_unknown(*this);
@@ -342,6 +345,7 @@ Result<RecoveryPlan> plan_recovery(const store::Opened& opened, services::Record
   }
   add_records({&series::kPeriodTag, 1});
   add_records(fence::kDecisionsKey);
+  add_records(timestamp::kBoundKey);
   // add_record() sets `uses_locks` and `uses_tree` from the following records.
   add_records(lock::kNumberKey);
   add_records(tree::kTotalsKey);

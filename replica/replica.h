@@ -79,7 +79,9 @@ class Replica final : public services::Host, public net::TransportEvents, privat
 
   // --- services::Host (replica_host.cpp) ---------------------------------------------------------
   raft::Time now() override { return context_.now(); }
+  std::uint64_t clock_us() const override { return clocks().now_us(); }
   services::Life life() const override { return life_; }
+  raft::Term term() const override { return node_.current_term(); }
   bool leads() const override { return node_.role() == raft::Role::kLeader; }
   const services::StateStore& state() const override { return applier_.state_store(); }
   raft::LogFormat log_format() const override;

@@ -10,6 +10,7 @@
 #include "services/service.h"
 #include "services/state_machine.h"
 #include "services/ticket/issuer.h"
+#include "services/timestamp/timestamps.h"
 #include "services/tree/tree.h"
 
 namespace ticketd::replica {
@@ -45,7 +46,8 @@ struct Services {
   tree::Tree tree;
   lock::Locks locks;
   series::Series series;
-  std::vector<services::Service*> all{&tickets, &tree, &locks, &series};
+  timestamp::Timestamps timestamps;
+  std::vector<services::Service*> all{&tickets, &tree, &locks, &series, &timestamps};
 };
 
 /// Returns the state machines of all services, which a disk uses to validate records. Thread-safe.

@@ -25,7 +25,7 @@ replica::ReplicaOptions replica_options_of(const NodeOptions& options, const sto
   replica.request_timeout = options.request_timeout;
   replica.durability = options.durability;
   replica.version = version();
-  replica.wall_clock_ms = now_ms;
+  replica.wall_clock_us = now_us;
   replica.processor_us = [] { return static_cast<raft::Micros>(std::clock()); };
   replica.list = options.cluster;
   // A handshake with TLS takes three round trips, which may be 300 ms each.

@@ -44,7 +44,10 @@ class Host {
  public:
   virtual ~Host() = default;
   virtual raft::Time now() = 0;
+  /// Returns the microseconds since 1970, by the clock on which the voters agree. It may jump.
+  virtual std::uint64_t clock_us() const = 0;
   virtual Life life() const = 0;
+  virtual raft::Term term() const = 0;
   /// Returns true if this member is the leader.
   virtual bool leads() const = 0;
   virtual const StateStore& state() const = 0;

@@ -31,6 +31,7 @@ struct Operation {
   bool is_in_status = false;
 };
 inline constexpr Operation kTake{"take", Operation::Type::kChange, true};
+inline constexpr Operation kTimestamp{"timestamp", Operation::Type::kRead, true};
 inline constexpr Operation kRead{"read"};
 inline constexpr Operation kList{"list"};
 inline constexpr Operation kAdvance{"advance", Operation::Type::kChange};

@@ -15,9 +15,11 @@ constexpr std::uint64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
 
 std::uint64_t now_s() { return now_ms() / 1'000; }
 
-std::uint64_t now_ms() {
+std::uint64_t now_ms() { return now_us() / 1'000; }
+
+std::uint64_t now_us() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(now / std::chrono::milliseconds(1));
+  return static_cast<std::uint64_t>(now / std::chrono::microseconds(1));
 }
 
 // Avoids gmtime_r() and timegm(), which shift times if the zone counts leap seconds (right/UTC).

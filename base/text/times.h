@@ -12,6 +12,7 @@ namespace ticketd {
 /// Returns the Unix time by this machine's clock.
 std::uint64_t now_s();
 std::uint64_t now_ms();
+std::uint64_t now_us();
 /// Returns a time like "2026-12-20T07:12:03Z".
 std::string utc(std::uint64_t unix_s);
 /// Returns a time like "2026-12-20T07:12:03.250Z".

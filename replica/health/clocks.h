@@ -18,7 +18,7 @@ namespace ticketd::replica {
 class Clocks {
  public:
   /// Clocks that are this close agree. Leaves room for the time that a report is on its way.
-  static constexpr std::uint64_t kToleranceMs = 5'000;
+  static constexpr std::uint64_t kToleranceUs = 5'000'000;
 
   explicit Clocks(const Context& context) : context_(context) {}
 
@@ -27,7 +27,8 @@ class Clocks {
   void compare();
 
   /// Returns the Unix time by this machine's clock or, if that is outvoted, by the median clock.
-  std::uint64_t now_ms() const;
+  std::uint64_t now_us() const;
+  std::uint64_t now_ms() const { return now_us() / 1'000; }
   /// Returns false after the start, until a majority agrees on the time, or has had a leader for
   /// long enough to report its clocks.
   bool is_settled() const;
@@ -40,14 +41,14 @@ class Clocks {
   static constexpr unsigned kReportsToWait = 4;
 
   struct Reading {
-    std::uint64_t clock_ms = 0;
+    std::uint64_t clock_us = 0;
     raft::Time at;
 
-    std::uint64_t shown_at(raft::Time now) const { return clock_ms + (now - at) / 1'000; }
+    std::uint64_t shown_at(raft::Time now) const { return clock_us + (now - at); }
   };
 
-  const std::vector<std::uint64_t>& sorted_clocks(std::uint64_t own_ms) const;
-  bool is_confirmed(std::uint64_t time_ms) const;
+  const std::vector<std::uint64_t>& sorted_clocks(std::uint64_t own_us) const;
+  bool is_confirmed(std::uint64_t time_us) const;
 
   const Context& context_;
   std::map<raft::MemberId, Reading> readings_;

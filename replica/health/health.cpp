@@ -68,7 +68,7 @@ void Health::measure(raft::Time due) {
 
 void Health::describe(net::MemberStatus& status) const {
   const raft::Time now = context_.now();
-  status.clock_ms = context_.options.wall_clock_ms();
+  status.clock_ms = context_.options.wall_clock_us() / 1'000;
   status.clock_error_s = clocks_.error_s();
   status.disk_hangs = disk_.hangs();
   status.is_starved = starvation_.is_starved();

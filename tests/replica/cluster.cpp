@@ -62,8 +62,8 @@ void Cluster::make(Node& node) {
   options.applied_bytes_per_turn = applied_bytes_per_turn;
   options.unapplied_bytes_max = unapplied_bytes_max;
   options.verify_after = verify_interval;
-  options.wall_clock_ms = [this, &node] {
-    return node.clock_origin_ms == 0 ? 0 : node.clock_origin_ms + world.now().value / 1'000;
+  options.wall_clock_us = [this, &node] {
+    return node.clock_origin_ms == 0 ? 0 : node.clock_origin_ms * 1'000 + world.now().value;
   };
   options.processor_us = [this, &node] {
     return node.uses_whole_processor ? world.now().value : 0;

@@ -27,7 +27,9 @@ class Alone : public services::Host {
   }
 
   raft::Time now() override { return clock; }
+  std::uint64_t clock_us() const override { return clock.value; }
   services::Life life() const override { return services::Life::kServing; }
+  raft::Term term() const override { return raft::Term(1); }
   bool leads() const override { return true; }
   const services::StateStore& state() const override { return state_; }
   services::StateStore& writable_state() { return state_; }
