@@ -11,8 +11,9 @@ ticketd_library(http
           routes/monitor.cpp routes/parameters.cpp routes/series.cpp
           routes/series_csv.cpp routes/series_responses.cpp
           routes/ticket_answers.cpp routes/ticket_requests.cpp routes/tickets.cpp
+          routes/timestamps.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/openapi.cpp
-  LINKS access base metrics io services ticket lock series Asio::Asio llhttp::llhttp)
+  LINKS access base metrics io services ticket lock series timestamp Asio::Asio llhttp::llhttp)
 # A library of its own keeps the macros and pragmas of simdjson's header away from the other files.
 ticketd_library(http_json SOURCES routes/json_fields.cpp routes/series_batch.cpp LINKS http)
 target_link_libraries(http_json PRIVATE simdjson::simdjson)

@@ -38,6 +38,7 @@ std::string_view why_not_found(std::string_view path) {
     return "Not found. Take a number with PUT /series/NAME/refs/REFERENCE. If a slash is part of "
            "the name or the reference, encode it as %2F.";
   }
+  if (path.starts_with("/timestamp")) return "Not found. Take a timestamp with POST /timestamp.";
   return "Not found. Take tickets with POST / or POST /seq/KEY; /openapi.json describes all "
          "routes.";
 }
@@ -107,8 +108,11 @@ Response slash_at_the_end() {
 }
 
 Response method_not_allowed(std::string_view path, std::string allow, std::string_view server) {
-  Response response =
-      refused(Verdict::kWrongMethod, formatted("Method not allowed here. Allowed: {}.", allow));
+  std::string message = formatted("Method not allowed here. Allowed: {}.", allow);
+  if (path == "/timestamp") {
+    message += " For example: curl -X POST " + shell_quoted(std::string(server).append(path));
+  }
+  Response response = refused(Verdict::kWrongMethod, std::move(message));
   response.allow = std::move(allow);
   if (path == "/" || path == "*") response.body = how_to_take_a_ticket(server);
   return response;

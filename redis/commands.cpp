@@ -36,6 +36,8 @@ const auto kCommands = std::to_array<Command>({
     {CommandId::kOfCounters, "INCRBY", kTake, 3, 3, "write denyoom fast", increment, Keys::kFirst},
     {CommandId::kTicketGet, "TICKET.GET", kRead, 2, 2, "readonly fast", read_last, Keys::kFirst},
     {CommandId::kTicketMget, "TICKET.MGET", kRead, 2, kAny, "readonly fast", read_each, Keys::kAll},
+    {CommandId::kTicketTimestamp, "TICKET.TIMESTAMP", kTake, 1, 7, "write fast", nullptr,
+     Keys::kNone, take_timestamp, &metrics::kTimestamp},
     of_series("SERIES.TAKE", 3, 11, "write denyoom fast", series::Take{}, series_take),
     of_series(kBatchCommand, 4, kAny, "write denyoom", series::TakeMany{}, series_take_many),
     of_series("SERIES.GET", 3, 3, "readonly fast", series::Find{}, series_get),

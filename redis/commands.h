@@ -19,6 +19,7 @@ enum class CommandId : std::uint8_t {
   kTicket,
   kTicketGet,
   kTicketMget,
+  kTicketTimestamp,
   /// Any command that reads or changes counters.
   kOfCounters,
   /// EXPIRE and its relatives on a counter. They do nothing.
@@ -101,9 +102,9 @@ struct Command {
   enum class Keys : std::uint8_t { kNone, kFirst, kAll, kPairs, kCounted };
   /// Specifies which of the command's arguments are keys.
   Keys keys = Keys::kNone;
-  /// Parses a command for series or for the cluster. Null for all other commands.
+  /// Parses a command for timestamps, series or the cluster. Null for all other commands.
   ParseCall* parse_call = nullptr;
-  /// How the metrics count a command for series that is refused before it becomes a call.
+  /// How the metrics count a command that is refused before it becomes a call.
   const metrics::Operation* counted = nullptr;
 };
 

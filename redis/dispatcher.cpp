@@ -82,6 +82,9 @@ std::optional<access::Refusal> Dispatcher::authorize(const Command& command, Arg
   // --redis-admin is ignored if there is an access file.
   const bool by_option = server_.options().remote_admin && !principal_.has_access_file();
   if (id == access::Permission::kAdmin && by_option) return std::nullopt;
+  if (command.id == CommandId::kTicketTimestamp) {
+    return principal_.authorize(*id, {.name = "", .is_prefix = true});
+  }
   const KeyList keys = keys_of(command, arguments);
   if (keys.empty()) return principal_.authorize(*id);
   for (const std::string_view key : keys) {

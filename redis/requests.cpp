@@ -40,7 +40,7 @@ ticket::GroupAnswer as_group(const ticket::QueryAnswer& answer) {
   return answers;
 }
 
-/// Parses the arguments of TICKET into `asked`, which must be new. The options may be in any order.
+/// Parses the arguments of TICKET into `asked`, which must be new.
 Status read_ticket(Arguments arguments, ParsedCommand& asked) {
   if (arguments.size() == 1) return {};
   auto& request = std::get<ticket::Request>(asked.what);
@@ -49,8 +49,15 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
   }
   request.sequence.append(arguments[1]);
   asked.shape = Shape::kNumber;
+  return read_take_options(arguments.subspan(2), ticket::kMaxCount, request, asked.shape);
+}
+
+}  // namespace
+
+Status read_take_options(Arguments options, std::uint64_t count_max, ticket::Request& request,
+                         Shape& shape) {
   bool has_highest = false;
-  for (Arguments options = arguments.subspan(2); !options.empty(); options = options.subspan(2)) {
+  for (; !options.empty(); options = options.subspan(2)) {
     const bool counts = equals_ignoring_case(options[0], "COUNT");
     const bool once = equals_ignoring_case(options[0], "IDEMPOTENT");
     if (!counts && !once && equals_ignoring_case(options[0], "HIGHEST")) {
@@ -59,7 +66,7 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
       if (request.highest || options[1].empty()) continue;
       return refusal("HIGHEST must be a whole number from 0 to 18446744073709551615");
     }
-    const bool repeated = counts ? asked.shape == Shape::kRange : !request.key.empty();
+    const bool repeated = counts ? shape == Shape::kRange : !request.key.empty();
     if (options.size() < 2 || (!counts && !once) || repeated) return syntax_error();
     if (once) {
       if (!ticket::is_key(options[1])) {
@@ -70,16 +77,14 @@ Status read_ticket(Arguments arguments, ParsedCommand& asked) {
       continue;
     }
     const auto count = whole_number(options[1]);
-    if (!count || *count < 1 || *count > ticket::kMaxCount) {
-      return refusal(formatted("COUNT must be a whole number from 1 to {}", ticket::kMaxCount));
+    if (!count || *count < 1 || *count > count_max) {
+      return refusal(formatted("COUNT must be a whole number from 1 to {}", count_max));
     }
     request.value = *count;
-    asked.shape = Shape::kRange;
+    shape = Shape::kRange;
   }
   return {};
 }
-
-}  // namespace
 
 Result<ParsedCommand> take_ticket(Arguments arguments) {
   // Build the result in place, because moving its strings would cost more than parsing them.

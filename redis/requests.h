@@ -67,6 +67,11 @@ ParseCommand take_ticket;  // TICKET [KEY [COUNT n] [IDEMPOTENT token] [HIGHEST 
 ParseCommand read_last;    // TICKET.GET KEY
 ParseCommand read_each;    // TICKET.MGET KEY [KEY ...]
 
+/// Parses COUNT, IDEMPOTENT and HIGHEST, in any order, into a new `request`. COUNT changes `shape`
+/// to Shape::kRange.
+Status read_take_options(Arguments options, std::uint64_t count_max, ticket::Request& request,
+                         Shape& shape);
+
 /// Parses ID [ADDRESS [PREVINDEX]].
 Result<MemberChange> parse_member_change(Arguments arguments);
 

@@ -25,19 +25,20 @@ Server::Server(Sockets sockets, Options options)
   if (!options_.counters.empty()) count({&metrics::kAdvance, &metrics::kDelete});
 }
 
-void Server::start(ticket::Api& service, Operations& operations, Transact transact,
-                   SeriesApi series) {
+void Server::start(ticket::Api& service, timestamp::Api& timestamps, Operations& operations,
+                   Transact transact, SeriesApi series) {
   ENSURE(service_ == nullptr);
   started_ = std::chrono::steady_clock::now();
   service_ = &service;
   if (const CounterKeys& counters = options_.counters; !counters.empty()) {
     service_ = &counter_guard_.emplace(service, operations, transact, counters.allow_delete());
   }
+  timestamps_ = &timestamps;
   operations_ = &operations;
   transact_ = std::move(transact);
   series_ = std::move(series);
   count({&series::kChangeOperation, &series::kReadOperation, &series::kTakeOperation,
-         &series::kBatchOperation});
+         &series::kBatchOperation, &metrics::kTimestamp});
   io::Server::start();
 }
 

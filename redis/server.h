@@ -21,6 +21,7 @@
 #include "services/lock/draft.h"
 #include "services/series/request.h"
 #include "services/ticket/api.h"
+#include "services/timestamp/request.h"
 
 namespace ticketd::redis {
 
@@ -41,12 +42,14 @@ class Server final : public io::Server {
 
   /// Starts to serve. Call this once. The arguments must stay valid until the server is destroyed
   /// or close() has called back.
-  void start(ticket::Api& service, Operations& operations, Transact transact, SeriesApi series);
+  void start(ticket::Api& service, timestamp::Api& timestamps, Operations& operations,
+             Transact transact, SeriesApi series);
 
   const Options& options() const { return options_; }
 
   // --- For connections and their calls -----------------------------------------------------------
   ticket::Api& tickets() { return *service_; }
+  timestamp::Api& timestamps() { return *timestamps_; }
   Operations& operations() const { return *operations_; }
   /// See lock::Locks::transact().
   void transact(std::function<bool(lock::Draft&)> attempt, lock::Done done);
@@ -77,6 +80,7 @@ class Server final : public io::Server {
   /// Points to counter_guard_ if there are counters.
   ticket::Api* service_ = nullptr;
   std::optional<CounterGuard> counter_guard_;
+  timestamp::Api* timestamps_ = nullptr;
   Operations* operations_ = nullptr;
   Transact transact_;
   SeriesApi series_;

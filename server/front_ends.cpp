@@ -12,6 +12,7 @@
 #include "http/routes/locks.h"
 #include "http/routes/series.h"
 #include "http/routes/tickets.h"
+#include "http/routes/timestamps.h"
 #include "net/io/limits.h"
 #include "server/join/advertised.h"
 #include "server/register/routes.h"
@@ -168,6 +169,7 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
     return std::chrono::microseconds(allowed_round_trips_ * replica.node().distances().reach);
   });
   std::vector<http::Route> routes = http::ticket_routes(member.tickets(), http_->options());
+  routes.push_back(http::timestamp_route(services.timestamps));
   std::ranges::move(http::lock_routes(services.locks), std::back_inserter(routes));
   std::ranges::move(http::series_routes(services.series), std::back_inserter(routes));
   const register_pages::Source source{
@@ -178,7 +180,7 @@ void FrontEnds::start(replica::LocalMember& member, replica::Services& services)
   monitor_.set(std::bind_front(register_pages::write_status_section, source));
   http_->start(std::move(routes));
   if (redis_) {
-    redis_->start(member.tickets(), redis_operations_.emplace(replica),
+    redis_->start(member.tickets(), services.timestamps, redis_operations_.emplace(replica),
                   std::bind_front(&lock::Locks::transact, &services.locks),
                   {std::bind_front(&series::Series::ask, &services.series),
                    std::bind_front(&series::Series::ask_together, &services.series)});

@@ -92,12 +92,14 @@ Result<std::uint64_t> number_in(std::string_view body) {
                          digits ? "too large" : "not a number")};
 }
 
-[[gnu::noinline]] void read_take(Parameters& given, ticket::Request& take, Shape& shape) {
-  if (const auto count = given.number("count", 1, ticket::kMaxCount)) {
-    take.value = *count;
-    shape = Shape::kRange;
-  }
-  if (given.text("highest") != "") take.highest = given.number("highest", 0, UINT64_MAX);
+/// Returns true if the query has a count.
+[[gnu::noinline]] bool read_query_of_take(Parameters& given, std::uint64_t count_max,
+                                          std::uint64_t& count,
+                                          std::optional<std::uint64_t>& highest) {
+  const std::optional<std::uint64_t> given_count = given.number("count", 1, count_max);
+  count = given_count.value_or(count);
+  if (given.text("highest") != "") highest = given.number("highest", 0, UINT64_MAX);
+  return given_count.has_value();
 }
 
 /// Returns the keys of a lookup in order, without duplicates.
@@ -129,6 +131,14 @@ std::variant<ParsedRequest, Response> unless_refused(const Parameters& given, Pa
 
 }  // namespace
 
+Shape read_take(const Request& request, Parameters& given, std::uint64_t count_max,
+                std::uint64_t& count, std::optional<std::uint64_t>& highest) {
+  const bool has_count =
+      !request.query().empty() && read_query_of_take(given, count_max, count, highest);
+  if (request.prefers_json()) return Shape::kTicketJson;
+  return has_count ? Shape::kRange : Shape::kNumber;
+}
+
 [[gnu::flatten]] std::variant<ParsedRequest, Response> take_numbers(const Request& request,
                                                                     std::string_view key,
                                                                     Parameters& given) {
@@ -137,8 +147,7 @@ std::variant<ParsedRequest, Response> unless_refused(const Parameters& given, Pa
   auto& asked = std::get<ParsedRequest>(parsed);
   auto& take = std::get<ticket::Request>(asked.what);
   given.require(read_name(key, take.sequence));
-  if (!request.query().empty()) read_take(given, take, asked.shape);
-  if (request.prefers_json()) asked.shape = Shape::kTicketJson;
+  asked.shape = read_take(request, given, ticket::kMaxCount, take.value, take.highest);
   given.require(read_idempotency_key(request, take.key));
   if (given.refusal()) parsed = *given.refusal();
   return parsed;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <variant>
 
@@ -51,6 +52,11 @@ ParseRequest remove_sequence;
 ParseRequest read_sequence;
 ParseRequest look_up_sequences;
 ParseRequest list_sequences;
+
+/// Parses the parameters of a take, from a sequence or of timestamps. Returns the format of its
+/// response. Leaves `count` and `highest` unchanged if they are not given.
+Shape read_take(const Request& request, Parameters& given, std::uint64_t count_max,
+                std::uint64_t& count, std::optional<std::uint64_t>& highest);
 
 /// Parses the parameters that select a page of the list.
 ticket::Listing read_listing(Parameters& given);

@@ -10,6 +10,11 @@ namespace ticketd::access {
 
 namespace {
 
+/// Only a request for timestamps needs `take` for all names.
+bool is_for_timestamps(Permission permission, const Subject& subject) {
+  return permission == Permission::kTake && subject.is_prefix;
+}
+
 /// Returns the action that a permission allows, such as "observe this node", for error messages.
 std::string in_words(Permission permission, const Subject& subject) {
   switch (permission) {
@@ -21,6 +26,9 @@ std::string in_words(Permission permission, const Subject& subject) {
       return "administer the cluster";
     default:
       break;
+  }
+  if (is_for_timestamps(permission, subject)) {
+    return "take timestamps, which need `take` without names";
   }
   const std::string does(name_of(permission));
   const std::string name = percent_encoded(subject.name);
@@ -136,8 +144,8 @@ std::string Principal::reason(Permission permission, const Subject& subject) {
   }
   const User* known = user();
   const Grants& may = known == nullptr ? guard_.rules().everybody : known->may;
-  const auto narrower =
-      subject.is_prefix ? may.of(permission).narrower(subject.name) : std::nullopt;
+  const bool lists = subject.is_prefix && !is_for_timestamps(permission, subject);
+  const auto narrower = lists ? may.of(permission).narrower(subject.name) : std::nullopt;
   const std::string prefix = narrower ? "prefix=" + query_encoded(*narrower) : "";
   // A request must not have two prefixes.
   const bool has_prefix = !subject.name.empty();

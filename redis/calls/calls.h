@@ -22,6 +22,9 @@ std::unique_ptr<Call> queued_call(std::shared_ptr<Transaction> transaction, std:
 /// The EXEC of a transaction that takes or reads numbers.
 std::unique_ptr<Call> exec_call(std::shared_ptr<Transaction> transaction);
 
+// --- timestamp_call.cpp --------------------------------------------------------------------------
+ParseCall take_timestamp;  // TICKET.TIMESTAMP [COUNT n] [HIGHEST n]
+
 // --- lock_calls.cpp ------------------------------------------------------------------------------
 struct LockUser {
   /// The client's identity when the command arrived. A pipelined AUTH may change it later.

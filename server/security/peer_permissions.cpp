@@ -10,6 +10,7 @@
 #include "services/series/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
+#include "services/timestamp/state_machine.h"
 
 namespace ticketd::server {
 
@@ -101,9 +102,12 @@ class PrincipalRights final : public net::CallerRights {
     return std::nullopt;
   }
   /// A ServiceCall to the ticket service is always an import, and requires the permission for
-  /// each of its changes. Calls to services other than tickets, locks and series require the
-  /// admin permission.
+  /// each of its changes. Calls to services other than tickets, timestamps, locks and series
+  /// require the admin permission.
   Refused authorize(net::ServiceCall& call) {
+    if (call.service == timestamp::kServiceNumber) {
+      return needs(Permission::kTake, {.name = "", .is_prefix = true});
+    }
     if (call.service == series::kServiceNumber) {
       auto request = series::decode_request(call.request);
       if (!request) {

@@ -16,6 +16,7 @@
 #include "redis/commands.h"  // before kTicket, which CommandId::kTicket would otherwise shadow
 #include "redis/server.h"
 #include "tests/net/io/client.h"
+#include "tests/services/fake_timestamps.h"
 #include "tests/services/ticket/fake_service.h"
 
 namespace ticketd::redis {
@@ -95,6 +96,7 @@ class FakeOperations : public Operations {
 struct ServerFixture {
   ~ServerFixture() {
     service.answer_all();
+    timestamps.answer_all();
     for (auto& done : std::exchange(operations.waiting, {})) done({});
     server.reset();
     loop.poll();
@@ -105,7 +107,7 @@ struct ServerFixture {
     Result<std::unique_ptr<Server>> opened = Server::open(loop, std::move(options));
     REQUIRE(opened.ok());
     server = std::move(*opened);
-    server->start(service, operations, transact, series_api);
+    server->start(service, timestamps, operations, transact, series_api);
   }
   /// Starts the server with these limits for its connections.
   void start_limited(const io::Limits& limits) {
@@ -132,6 +134,7 @@ struct ServerFixture {
 
   asio::io_context loop{1};
   FakeService service;
+  timestamp::testing::FakeTimestamps timestamps;
   FakeOperations operations{service};
   /// Tests that use locks or series set these before start().
   Server::Transact transact;

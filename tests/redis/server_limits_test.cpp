@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a server that is not ready answers that there 
   server = std::move(*opened);
   server->turn_away();
   CHECK(exchange("PING\r\n") == "-CLUSTERDOWN No Raft leader\r\n");
-  server->start(service, operations, transact, series_api);
+  server->start(service, timestamps, operations, transact, series_api);
   CHECK(exchange("PING\r\n") == "+PONG\r\n");
 }
 
