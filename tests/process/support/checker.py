@@ -32,7 +32,7 @@ def violations(operations, first=1, shown=10):
     """
     done = sorted((o for o in operations if o.outcome == DONE), key=lambda o: o.value)
     unknown = sorted(o.invoked for o in operations if o.outcome == UNKNOWN)
-    found = [*_twice(done), *_too_small(done, first), *_out_of_order(done),
+    found = [*_twice(done), *_too_small(done, first), *out_of_order(done),
              *_missing(done, unknown, first)]
     if len(found) > shown:
         found[shown:] = [f"... and {len(found) - shown} more"]
@@ -51,7 +51,7 @@ def _too_small(done, first):
             yield f"ticket {operation.value} is below {first}, where the history begins"
 
 
-def _out_of_order(done):
+def out_of_order(done):
     """Yields a violation for each operation that began after another one had returned, but got a
     lower ticket."""
     by_return = sorted(done, key=lambda o: o.returned)

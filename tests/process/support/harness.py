@@ -69,14 +69,14 @@ class Cluster:
         for node in nodes:
             node.kill()
 
-    def restore(self, backup):
+    def restore(self, backup, forward=1000):
         """Kills all nodes, deletes their data, and restores the backup at the same addresses."""
         first, *others = self.nodes.values()
         self.kill()
         for node in (first, *others):
             shutil.rmtree(node.directory)
         answer = ticketd(*first.command_line("restore", backup, "--id", first.id,
-                                             "--forward", 1000, "--yes"))
+                                             "--forward", forward, "--yes"))
         assert answer.code == 0, answer
         first.rejoin()
         for node in others:

@@ -48,7 +48,7 @@ class Shim:
 
     def shift_wall_clock(self, seconds):
         """Makes the node's wall clock run this far ahead of the true time."""
-        self.control.real[:3] = [0, seconds * 10**9, 1_000_000]
+        self.control.real[:3] = [0, int(seconds * 10**9), 1_000_000]
 
 
 class Clock(Shim):
