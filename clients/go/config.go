@@ -1,7 +1,7 @@
 // Package ticketd takes ids, locks and invoice numbers from a ticketd cluster.
 //
-// Create one [Cluster], and get a [Sequence], a [Lock] or a [Series] from it. Each call asks the
-// next node if one fails. All types are safe for concurrent use.
+// Create one [Cluster], and get a [Sequence], [Timestamps], a [Lock] or a [Series] from it. Each
+// call asks the next node if one fails. All types are safe for concurrent use.
 package ticketd
 
 import (

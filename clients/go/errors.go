@@ -15,7 +15,7 @@ func (n Named) Error() string { return string(n) }
 // These are the refusals that most programs handle.
 const (
 	ErrLockHeld       Named = "lock-held"        // Another owner holds the lock.
-	ErrSequenceBehind Named = "sequence-behind"  // The sequence would repeat your ids.
+	ErrSequenceBehind Named = "sequence-behind"  // The sequence or the timestamps would repeat your ids.
 	ErrSequenceUsedUp Named = "sequence-used-up" // The sequence has passed your maximum.
 	ErrRegisterBehind Named = "register-behind"  // The series would repeat your numbers.
 	ErrVoid           Named = "void"             // The reference is void.

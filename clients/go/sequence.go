@@ -28,8 +28,9 @@ func WithMax(id int64) SequenceOption { return func(s *Sequence) { s.max = id } 
 // names the largest id so far, so that a cluster that has lost data cannot repeat it.
 type Sequence struct {
 	cluster   *Cluster
-	name      string
+	name      string // Empty for timestamps.
 	max       int64
+	maxCount  uint64
 	cacheSize uint64
 	err       error
 
@@ -56,8 +57,8 @@ type group struct {
 // Sequence returns a sequence, without a request. Pass the largest id that you have stored, or 0.
 // If the sequence has not reached that id, its calls return [ErrSequenceBehind].
 func (c *Cluster) Sequence(name string, highest int64, options ...SequenceOption) *Sequence {
-	s := &Sequence{cluster: c, name: name, max: math.MaxInt64, err: c.checkName(name),
-		sending: make(chan struct{}, 1), highest: uint64(highest)}
+	s := &Sequence{cluster: c, name: name, max: math.MaxInt64, maxCount: maxCount,
+		err: c.checkName(name), sending: make(chan struct{}, 1), highest: uint64(highest)}
 	for _, option := range options {
 		option(s)
 	}
@@ -79,8 +80,8 @@ func (s *Sequence) Take(ctx context.Context, count int) (Range, error) {
 	if s.err != nil {
 		return Range{}, s.err
 	}
-	if count < 1 || count > maxCount {
-		return Range{}, invalid("count must be from 1 to %d, but is %d", maxCount, count)
+	if count < 1 || uint64(count) > s.maxCount {
+		return Range{}, invalid("count must be from 1 to %d, but is %d", s.maxCount, count)
 	}
 	first, err := s.take(ctx, uint64(count))
 	if err != nil {
@@ -121,7 +122,7 @@ func (s *Sequence) take(ctx context.Context, count uint64) (uint64, error) {
 func (s *Sequence) join(count uint64) (g *group, offset uint64) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.unsent == nil || s.unsent.count+count > maxCount {
+	if s.unsent == nil || s.unsent.count+count > s.maxCount {
 		s.unsent = &group{done: make(chan struct{})}
 	}
 	s.unsent.count += count
@@ -137,7 +138,7 @@ func (s *Sequence) serve(ctx context.Context, g *group) error {
 	}
 	s.mutex.Unlock()
 	if g.first = s.takeCached(g.count); g.first == 0 {
-		ids, err := s.fetch(ctx, least(g.count+s.cacheSize, maxCount))
+		ids, err := s.fetch(ctx, least(g.count+s.cacheSize, s.maxCount))
 		if err != nil && ctx.Err() != nil {
 			return err
 		}
@@ -219,20 +220,37 @@ func (s *Sequence) fetch(ctx context.Context, count uint64) (span, error) {
 }
 
 func (s *Sequence) ask(ctx context.Context, count uint64) (span, error) {
-	answer, err := s.cluster.ask(ctx, &request{method: "POST", slots: s.cluster.calls, mayBeRedirected: true,
-		target:     targetOf([]string{"seq", s.name}, "count", decimal(count), "highest", decimal(s.highest)),
+	path, source := []string{"seq", s.name}, "the sequence"
+	if s.name == "" {
+		path, source = []string{"timestamp"}, "the cluster"
+	}
+	answer, err := s.cluster.ask(ctx, &request{method: "POST", slots: s.cluster.calls, mayBeRedirected: s.name != "",
+		target:     targetOf(path, "count", decimal(count), "highest", decimal(s.highest)),
 		isExpected: func(it *reply) bool { return it.First != nil && it.Count == count }})
 	if err == nil && s.highest != 0 && *answer.First <= s.highest {
-		err = conflict(ErrSequenceBehind, "the sequence is behind your application: it has issued "+
-			"%d, so the node ignores `highest`. Upgrade ticketd", *answer.First)
+		err = conflict(ErrSequenceBehind, "%s is behind your application: it has issued "+
+			"%d, so the node ignores `highest`. Upgrade ticketd", source, *answer.First)
 	}
 	var refusal *Refusal
-	if errors.As(err, &refusal) && refusal.Is(ErrSequenceBehind) {
-		refusal.Text += fmt.Sprintf(". The sequence is %q, and your highest is %d", s.name, s.highest)
+	if errors.As(err, &refusal) {
+		refusal.Text += s.noteOn(refusal)
 	}
 	if err != nil {
 		return span{}, err
 	}
 	s.highest = *answer.First + count - 1
 	return span{*answer.First, count}, nil
+}
+
+// noteOn returns facts about a refusal that the node cannot know, or "".
+func (s *Sequence) noteOn(refusal *Refusal) string {
+	switch {
+	case refusal.Is(ErrSequenceBehind) && s.name != "":
+		return fmt.Sprintf(". The sequence is %q, and your highest is %d", s.name, s.highest)
+	case refusal.Is(ErrSequenceBehind):
+		return fmt.Sprintf(". Your highest is %d", s.highest)
+	case refusal.Name == "no-route" && s.name == "":
+		return " (timestamps need ticketd 3.0: upgrade the nodes, or check their URLs)"
+	}
+	return ""
 }

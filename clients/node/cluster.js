@@ -404,4 +404,5 @@ function conflict(name, detail, values) {
 /** Promises of the clusters that ticketd/testing runs. All clients use the last one. */
 const replacements = [];
 
-module.exports = { Cluster, DEFAULT_URL, PAUSE_MS, RETRIED_STATUSES, conflict, replacements };
+module.exports =
+  { Cluster, DEFAULT_URL, PAUSE_MS, RETRIED_STATUSES, conflict, refusalOf, replacements };

@@ -111,6 +111,8 @@ export class Client {
   series(name: string, options?: SeriesOptions): Series;
   /** Returns a sequence, without a request. */
   sequence(name: string, options?: SequenceOptions): Sequence;
+  /** Returns a source of timestamps, without a request. */
+  timestamps(options?: Pick<SequenceOptions, "highest">): Timestamps;
   /** Waits for a lock, also through outages. Throws LockHeld when `waitSeconds` are over. */
   lock(name: string, options?: LockOptions): Promise<Lock>;
   /** Returns the holder of a lock, or null if it is free. */
@@ -129,6 +131,16 @@ export class Sequence {
   /** Returns a new id, which is never 0. */
   next(options?: CallOptions): Promise<bigint>;
   /** Returns up to 1,000,000 consecutive new ids. */
+  take(count: number, options?: CallOptions): Promise<Range>;
+}
+
+/** Ordered ids that are also the time, in microseconds since 1970. Keep this object, like a
+ * Sequence. Timestamps are below 2^53 until the year 2255, so Number() does not round them. */
+export class Timestamps {
+  private constructor();
+  /** Returns a timestamp that is larger than all that any client got before the call. */
+  next(options?: CallOptions): Promise<bigint>;
+  /** Returns up to 1,000 consecutive new timestamps. */
   take(count: number, options?: CallOptions): Promise<Range>;
 }
 

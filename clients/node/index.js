@@ -11,7 +11,7 @@ const { highestOf, only, refuseUnset, required, strings } = require("./arguments
 const { conflict, replacements } = require("./cluster.js");
 const errors = require("./errors.js");
 const { Lock, acquire, holderOf, holdersOf } = require("./lock.js");
-const { Sequence } = require("./sequence.js");
+const { Sequence, Timestamps } = require("./sequence.js");
 const { clusterOf } = require("./settings.js");
 const { HOLDS_NO_CONNECTION, Table } = require("./table.js");
 const { continues, predates } = require("./texts.js");
@@ -33,6 +33,10 @@ class Client {
 
   sequence(name, options = {}) {
     return new Sequence(this.#currentCluster, name, options);
+  }
+
+  timestamps(options = {}) {
+    return new Timestamps(this.#currentCluster, options);
   }
 
   async lock(name, options = {}) {
@@ -304,4 +308,4 @@ function documentOf({ void_time: voidTime, void_user: voidUser, ...others }) {
   return { text: "", number: "0", period: "", reference: "", ...Object.fromEntries(given) };
 }
 
-module.exports = { Client, Lock, Sequence, Series, Table, errors };
+module.exports = { Client, Lock, Sequence, Series, Table, Timestamps, errors };

@@ -1,24 +1,28 @@
-// Sequences of 64-bit ids. index.d.ts explains each call.
+// Sequences of 64-bit ids, and timestamps. index.d.ts explains each call.
 "use strict";
 
 const { highestOf, integer, only, required } = require("./arguments.js");
-const { conflict } = require("./cluster.js");
+const { conflict, refusalOf } = require("./cluster.js");
 const { MAX_COUNT, Supply } = require("./supply.js");
 
 const MAX_ID = 2n ** 64n - 1n;
+const MAX_TIMESTAMP_COUNT = 1000;
 
-class Sequence {
+/** The calls of sequences and of timestamps. Only a sequence has a name. */
+class Ids {
   #currentCluster;
+  #name;
+  #maxCount;
   #stored;
   #cacheSize;
   #max;
   #supplies = new WeakMap(); // by cluster, because each throwaway node begins empty
   #highest = new WeakMap();
 
-  constructor(currentCluster, name, options) {
-    const { highest, cache, max } = only(options, "highest", "cache", "max");
-    this.name = required("name", name);
+  constructor(currentCluster, maxCount, { highest, cache, max }, name) {
     this.#currentCluster = currentCluster;
+    this.#name = name;
+    this.#maxCount = maxCount;
     this.#stored = typeof highest === "function" ? highest : storedId(highest);
     this.#cacheSize = Number(integer("cache", cache ?? 0, 0, MAX_COUNT));
     this.#max = integer("max", max ?? MAX_ID, 1, MAX_ID);
@@ -31,7 +35,7 @@ class Sequence {
   }
 
   async take(count, options) {
-    const length = Number(integer("count", count, 0, MAX_COUNT));
+    const length = Number(integer("count", count, 0, this.#maxCount));
     const signal = signalOf(options);
     if (length === 0) return new Range(1n, 0n);
     const supply = this.#supply();
@@ -45,20 +49,22 @@ class Sequence {
   }
 
   #addSupply(cluster) {
-    const supply = new Supply(async (count) => this.#fetch(await cluster, count), this.#cacheSize);
+    const supply = new Supply(async (count) => this.#fetch(await cluster, count), this.#cacheSize,
+                              this.#maxCount);
     this.#supplies.set(cluster, supply);
     return supply;
   }
 
   #allowed(id) {
     if (id <= this.#max) return id;
-    throw conflict("sequence-used-up", `sequence '${this.name}' has reached ${id}, which is ` +
+    throw conflict("sequence-used-up", `sequence '${this.#name}' has reached ${id}, which is ` +
       `above your max of ${this.#max}. Widen the column, and raise max`);
   }
 
   async #fetch(cluster, count) {
     if (!this.#highest.has(cluster)) {
-      this.#highest.set(cluster, storedId(await highestOf(this.#stored, this.name)));
+      const stored = await highestOf(this.#stored, this.#name ?? "timestamps");
+      this.#highest.set(cluster, storedId(stored));
     }
     for (;;) {
       const first = await this.#ask(cluster, count);
@@ -70,27 +76,47 @@ class Sequence {
 
   async #ask(cluster, count) {
     const highest = this.#highest.get(cluster);
+    const name = this.#name;
     const query = `count=${count}${highest ? `&highest=${highest}` : ""}`;
     const { json } = await cluster.ask({
       method: "POST",
-      target: `/seq/${encodeURIComponent(this.name)}?${query}`,
+      target: name ? `/seq/${encodeURIComponent(name)}?${query}` : `/timestamp?${query}`,
       isExpected: (it) =>
         it.count === count && typeof it.first === "string" && /^\d+$/.test(it.first),
-      mayBeRedirected: true,
+      mayBeRedirected: Boolean(name),
     }).catch((error) => {
+      if (error.code === "no-route" && !name) {
+        throw refusalOf({ ...error.details, detail: `${error.details.detail} (timestamps need ` +
+          "ticketd 3.0: upgrade the nodes, or check their URLs)" });
+      }
       if (error.code !== "sequence-behind") throw error;
       const { detail, ...others } = error.details;
-      const more = `The sequence is '${this.name}', and your highest is ${highest}`;
+      const more = `${name ? `The sequence is '${name}', and your` : "Your"} highest is ${highest}`;
       throw conflict(error.code, `${detail}. ${more}`, { ...others, highest: `${highest}` });
     });
     const first = BigInt(json.first);
     if (highest && first <= highest) {
-      throw conflict("sequence-behind", `sequence '${this.name}' is behind the application, ` +
+      const source = name ? `sequence '${name}'` : "the cluster";
+      throw conflict("sequence-behind", `${source} is behind the application, ` +
         `which has ${highest}: it has issued ${first}, so the node ignores \`highest\`. ` +
         "Run: ticketd upgrade", { highest: `${highest}` });
     }
     this.#highest.set(cluster, first + BigInt(count - 1));
     return first;
+  }
+}
+
+class Sequence extends Ids {
+  constructor(currentCluster, name, options) {
+    super(currentCluster, MAX_COUNT, only(options, "highest", "cache", "max"),
+          required("name", name));
+    this.name = name;
+  }
+}
+
+class Timestamps extends Ids {
+  constructor(currentCluster, options) {
+    super(currentCluster, MAX_TIMESTAMP_COUNT, only(options, "highest"));
   }
 }
 
@@ -115,4 +141,4 @@ function storedId(value) {
   return integer("highest", value ?? 0, 0, MAX_ID);
 }
 
-module.exports = { Sequence };
+module.exports = { Sequence, Timestamps };

@@ -13,6 +13,7 @@ const PREFETCH_PAUSE_MS = 1000;
 class Supply {
   #fetch;
   #cacheSize;
+  #maxCount;
   #range = { first: 0n, count: 0 };
   #spare;
   #prefetchAt = 0;
@@ -20,9 +21,10 @@ class Supply {
   #isSending = false;
 
   /** `fetch(count)` resolves to the first of that many consecutive ids. */
-  constructor(fetch, cacheSize) {
+  constructor(fetch, cacheSize, maxCount = MAX_COUNT) {
     this.#fetch = fetch;
     this.#cacheSize = cacheSize;
+    this.#maxCount = maxCount;
   }
 
   /** Returns the first of `count` consecutive ids, if the cache has them. */
@@ -66,7 +68,7 @@ class Supply {
     const group = [];
     let count = 0;
     for (const caller of this.#callers) {
-      if (count + caller.count > MAX_COUNT) break;
+      if (count + caller.count > this.#maxCount) break;
       this.#callers.delete(caller);
       group.push(caller);
       count += caller.count;
@@ -84,7 +86,7 @@ class Supply {
   }
 
   async #refill(needed) {
-    const count = Math.min(needed + this.#cacheSize, MAX_COUNT);
+    const count = Math.min(needed + this.#cacheSize, this.#maxCount);
     this.#use({ first: await this.#fetch(count), count }); // older ids would now be out of order
     this.#prefetchAt = 0;
     return this.takeCached(needed);

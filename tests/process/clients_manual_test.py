@@ -73,7 +73,11 @@ MORE_FILES = {
         export async function numbers(client: Client, signal: AbortSignal): Promise<bigint[]> {
           const ids = client.sequence("a", { highest: async () => "7", cache: 10, max: 2n ** 63n });
           for await (const it of client.watch("a", { signal })) if (it) return [it.number];
-          return [await ids.next({ signal }), ...await ids.take(2)];
+          // @ts-expect-error
+          client.timestamps({ cache: 10 });
+          const timestamps = client.timestamps({ highest: async () => 7 });
+          return [await ids.next({ signal }), ...await ids.take(2),
+                  await timestamps.next({ signal }), ...await timestamps.take(2)];
         }
         import("ticketd").then((it) => console.log(it.errors === errors, Client.name,
                                                    takeMany.name, throwaway.name));"""}

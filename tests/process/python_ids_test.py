@@ -139,6 +139,19 @@ class OnANode(ProcessTest):
         ids = self.client.sequence(name="a")
         self.assertEqual((range(0), []), (ids.take(count=0), self.queries))
 
+    def test_timestamps_have_the_calls_of_a_sequence_and_only_the_option_highest(self):
+        for wrong in ("name", "cache", "max"):
+            self.assertRaises(TypeError, self.client.timestamps, **{wrong: 1})
+        timestamps = self.client.timestamps(highest=lambda: 5)
+        self.assertIsInstance(timestamps, ticketd.Timestamps)
+        self.assertEqual(["next", "next_async", "take", "take_async"],
+                         [name for name in dir(timestamps) if not name.startswith("_")])
+        with self.assertRaises(ValueError):
+            asyncio.run(timestamps.take_async(1001))
+        last = asyncio.run(timestamps.take_async(1000))[-1]
+        self.assertGreater(in_fork(timestamps.next), last)
+        self.assertEqual(["count=1000&highest=5"], self.queries)
+
     def test_a_throwaway_node_shares_no_ids_with_the_cluster(self):
         ids = self.after(10, cache=100)
         ids.next()

@@ -91,6 +91,11 @@ class Client:
         return sequences.Sequence(lambda: self.cluster, name, highest=highest, cache=cache,
                                   maximum=max)
 
+    def timestamps(self, *, highest: sequences.Highest = None) -> sequences.Timestamps:
+        """Returns a source of timestamps, without a request. `highest` is the largest one that you
+        have stored, or a function that finds it."""
+        return sequences.Timestamps(lambda: self.cluster, highest)
+
     def lock(self, name: str, *, ttl: float = 30, wait: float | None = None,
              text: str = "") -> locks.Lock:
         """Returns a lock for one `with`, which waits up to `wait` seconds for it, or without limit.

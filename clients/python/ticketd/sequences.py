@@ -1,4 +1,4 @@
-"""Sequences of 64-bit ids."""
+"""Sequences of 64-bit ids, and timestamps."""
 
 import functools
 import re
@@ -12,22 +12,19 @@ from ticketd.supply import MAX_COUNT, Supply
 from ticketd.threads import Runtime, this_runtime
 
 MAX_ID = 2**64 - 1
+MAX_TIMESTAMP_COUNT = 1000
 Highest = int | None | Callable[[], int | None]
 
 
-class Sequence:
-    """A sequence. Keep it, and share it between threads, tasks and forks: concurrent callers share
-    a request, and each request names the largest id so far, which a cluster must have reached."""
+class _Ids:
+    """The calls of sequences and of timestamps."""
 
-    def __init__(self, current_cluster: Callable[[], Cluster], name: str, *, highest: Highest,
-                 cache: int, maximum: int) -> None:
-        self.name = name
+    def __init__(self, current_cluster: Callable[[], Cluster], requests: "_Requests", cache: int,
+                 max_count: int) -> None:
         self._current_cluster = current_cluster
-        self._maximum = _integer("max", maximum, 1, MAX_ID)
-        cache = _integer("cache", cache, 0, MAX_COUNT)
-        requests = _Requests(name, highest)
+        self._max_count = max_count
         self._new_supply: Callable[[Cluster], Supply] = lambda cluster: Supply(
-            functools.partial(requests.fetch, cluster), cache)
+            functools.partial(requests.fetch, cluster), cache, max_count)
         # By cluster too, because each throwaway node begins empty.
         self._supplies: dict[tuple[Runtime, Cluster], Supply] = {}
 
@@ -36,15 +33,15 @@ class Sequence:
         return self._allowed(self._take(1))
 
     def take(self, count: int) -> range:
-        """Returns up to 1,000,000 consecutive new ids."""
-        count = _integer("count", count, 0, MAX_COUNT)
+        """Returns consecutive new ids: up to 1,000,000 of a sequence, or 1,000 timestamps."""
+        count = _integer("count", count, 0, self._max_count)
         return self._range(self._take(count), count) if count else range(0)
 
     async def next_async(self) -> int:
         return self._allowed(await self._supply().take_async(1))
 
     async def take_async(self, count: int) -> range:
-        count = _integer("count", count, 0, MAX_COUNT)
+        count = _integer("count", count, 0, self._max_count)
         return self._range(await self._supply().take_async(count), count) if count else range(0)
 
     def _take(self, count: int) -> int:
@@ -61,6 +58,21 @@ class Sequence:
         return range(first, self._allowed(first + count - 1) + 1)
 
     def _allowed(self, taken: int) -> int:
+        return taken
+
+
+class Sequence(_Ids):
+    """A sequence. Keep it, and share it between threads, tasks and forks: concurrent callers share
+    a request, and each request names the largest id so far, which a cluster must have reached."""
+
+    def __init__(self, current_cluster: Callable[[], Cluster], name: str, *, highest: Highest,
+                 cache: int, maximum: int) -> None:
+        super().__init__(current_cluster, _Requests(f"/seq/{segment_of(name)}", highest, name),
+                         _integer("cache", cache, 0, MAX_COUNT), MAX_COUNT)
+        self.name = name
+        self._maximum = _integer("max", maximum, 1, MAX_ID)
+
+    def _allowed(self, taken: int) -> int:
         if taken > self._maximum:
             raise errors.conflict(
                 "sequence-used-up", f"sequence {self.name!r} has reached {taken}, which "
@@ -68,12 +80,21 @@ class Sequence:
         return taken
 
 
-class _Requests:  # pylint: disable=too-few-public-methods
-    """Gets ranges that are above all ids which the application is known to have."""
+class Timestamps(_Ids):
+    """Ordered ids that are also the time, in microseconds since 1970. Keep this object, and share
+    it like a Sequence."""
 
-    def __init__(self, name: str, highest: Highest) -> None:
+    def __init__(self, current_cluster: Callable[[], Cluster], highest: Highest) -> None:
+        super().__init__(current_cluster, _Requests("/timestamp", highest), 0, MAX_TIMESTAMP_COUNT)
+
+
+class _Requests:  # pylint: disable=too-few-public-methods
+    """Gets ranges that are above all ids which the application is known to have. Only a sequence
+    has a name."""
+
+    def __init__(self, path: str, highest: Highest, name: str = "") -> None:
         self._name = name
-        self._path = f"/seq/{segment_of(name)}"
+        self._path = path
         self._stored: Highest = highest if callable(highest) else _stored_id(highest)
         self._highest: dict[Cluster, int] = {}
 
@@ -94,16 +115,23 @@ class _Requests:  # pylint: disable=too-few-public-methods
         highest = self._highest[cluster]
         target = f"{self._path}?count={count}" + (f"&highest={highest}" if highest else "")
         try:
-            reply = cluster.ask(Request("POST", target, is_expected, may_be_redirected=True))
+            reply = cluster.ask(Request("POST", target, is_expected,
+                                        may_be_redirected=bool(self._name)))
+        except errors.NoRoute as refusal:
+            if not self._name:
+                refusal.details["detail"] += (
+                    " (timestamps need ticketd 3.0: upgrade the nodes, or check their URLs)")
+            raise
         except errors.SequenceBehind as refusal:
-            refusal.details["detail"] += (
-                f". The sequence is {self._name!r}, and your highest is {highest}")
+            whose = f"The sequence is {self._name!r}, and your" if self._name else "Your"
+            refusal.details["detail"] += f". {whose} highest is {highest}"
             refusal.details["highest"] = str(highest)
             raise
         first = int(reply.json["first"])
         if highest and first <= highest:
+            source = f"sequence {self._name!r}" if self._name else "the cluster"
             raise errors.conflict(
-                "sequence-behind", f"sequence {self._name!r} is behind the application, "
+                "sequence-behind", f"{source} is behind the application, "
                 f"which has {highest}: it has issued {first}, so the node ignores `highest`. "
                 "Run: ticketd upgrade", highest=str(highest))
         self._highest[cluster] = first + count - 1

@@ -82,8 +82,10 @@ class Supply:
     """A caller joins only a request that has not been sent yet. So without a cache, its ids are
     larger than all that any process got before the call."""
 
-    def __init__(self, fetch: Callable[[int], range], cache_size: int) -> None:
+    def __init__(self, fetch: Callable[[int], range], cache_size: int,
+                 max_count: int = MAX_COUNT) -> None:
         self._fetch = fetch
+        self._max_count = max_count
         self._cache = _Cache(cache_size, self._prefetch)
         self._sending = threading.Lock()
         self._joining = threading.Lock()
@@ -110,7 +112,7 @@ class Supply:
 
     def _join(self, count: int) -> tuple[_Group, int]:
         with self._joining:
-            if self._unsent.count + count > MAX_COUNT:
+            if self._unsent.count + count > self._max_count:
                 self._unsent = _Group()
             self._unsent.count += count
             return self._unsent, self._unsent.count - count
@@ -129,7 +131,7 @@ class Supply:
                     group.outcome = error
 
     def _refill(self, count: int) -> int:
-        ids = self._fetch(min(count + self._cache.size, MAX_COUNT))
+        ids = self._fetch(min(count + self._cache.size, self._max_count))
         self._cache.replace(ids[count:])  # older ids would now be out of order
         return ids.start
 

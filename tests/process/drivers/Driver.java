@@ -24,6 +24,7 @@ import ticketd.Lock;
 import ticketd.Sequence;
 import ticketd.Series;
 import ticketd.TicketdException;
+import ticketd.Timestamps;
 
 public class Driver {
   static final Map<String, Object> objects = new ConcurrentHashMap<>();
@@ -95,6 +96,8 @@ public class Driver {
         }
       }
       case "sequence" -> objects.put(tag, sequence((Cluster) target, given));
+      case "timestamps" -> objects.put(tag,
+          new Timestamps((Cluster) target, Long.parseLong(given.getOrDefault("highest", "0"))));
       case "series" -> objects.put(
           tag, new Series((Cluster) target, given.remove("name"), given.remove("highest"), given));
       case "lock" -> {
@@ -105,12 +108,15 @@ public class Driver {
       case "next" -> {
         var ids = new StringJoiner(" ");
         for (int left = Integer.parseInt(given.getOrDefault("times", "1")); left > 0; left--) {
-          ids.add(Long.toString(((Sequence) target).next()));
+          long id = target instanceof Timestamps it ? it.next() : ((Sequence) target).next();
+          ids.add(Long.toString(id));
         }
         return ids;
       }
       case "range" -> {
-        Sequence.Range ids = ((Sequence) target).take(Integer.parseInt(given.get("count")));
+        int count = Integer.parseInt(given.get("count"));
+        Sequence.Range ids =
+            target instanceof Timestamps it ? it.take(count) : ((Sequence) target).take(count);
         return ids.first() + " " + ids.last();
       }
       case "create" -> ((Series) target).create();

@@ -24,6 +24,12 @@ var sentinels = map[string]error{
 	"unavailable": ticketd.ErrUnavailable, "invalid": ticketd.ErrInvalid, "canceled": context.Canceled,
 }
 
+// source is a sequence, or timestamps.
+type source interface {
+	Next(context.Context) (int64, error)
+	Take(context.Context, int) (ticketd.Range, error)
+}
+
 type form struct{ url.Values }
 
 func must[T any](value T, err error) T {
@@ -85,7 +91,7 @@ func acquire(ctx context.Context, cluster *ticketd.Cluster, given form) (*ticket
 
 func call(ctx context.Context, tag string, target any, command string, given form) (any, error) {
 	cluster, _ := target.(*ticketd.Cluster)
-	sequence, _ := target.(*ticketd.Sequence)
+	sequence, _ := target.(source)
 	series, _ := target.(*ticketd.Series)
 	lock, _ := target.(*ticketd.Lock)
 	switch command {
@@ -103,6 +109,8 @@ func call(ctx context.Context, tag string, target any, command string, given for
 			options = append(options, ticketd.WithMax(given.integer("max")))
 		}
 		objects.Store(tag, cluster.Sequence(given.Get("name"), given.integer("highest"), options...))
+	case "timestamps":
+		objects.Store(tag, cluster.Timestamps(given.integer("highest")))
 	case "series":
 		objects.Store(tag, cluster.Series(given.Get("name"), given.Get("highest"), ticketd.Definition{
 			Format: given.Get("format"), Dates: given.Get("dates"), Start: given.integer("start")}))

@@ -23,6 +23,7 @@ const commands = {
   sequence(client, { name, highest, cache, max }, tag) {
     objects.set(tag, client.sequence(name, { highest, cache: numeric(cache), max }));
   },
+  timestamps(client, { highest }, tag) { objects.set(tag, client.timestamps({ highest })); },
   series(client, { name, stored, signal, ...options }, tag) {
     if (stored) options.highest = () => storedNumbers.get(objects.get(tag)) ?? null;
     objects.set(tag, client.series(name, options));

@@ -45,6 +45,8 @@ def call(tag, target, command, given):
             loop.call_soon_threadsafe(loop.run_in_executor, None, os.open, given["fifo"], 0)
         case "sequence":
             objects[tag] = target.sequence(**converted(given, int, "highest", "cache", "max"))
+        case "timestamps":
+            objects[tag] = target.timestamps(**converted(given, int, "highest"))
         case "series":
             if given.pop("stored", None):
                 given["highest"] = lambda: stored.get(objects[tag])

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
-import { Client, errors } from "../../../clients/node/index.js";
+import { Client, Timestamps, errors } from "../../../clients/node/index.js";
 import { throwaway } from "../../../clients/node/testing.js";
 import { proxy, until } from "./servers.mjs";
 
@@ -75,6 +75,17 @@ test("wrong arguments take nothing", async (t) => {
   }
   await assert.rejects(ids.next(5), TypeError);
   assert.deepEqual([[...await ids.take(0)], link.queries], [[], []]);
+});
+
+test("timestamps are bigints, and have only the option highest", async (t) => {
+  for (const wrong of ["name", "cache", "max"]) {
+    assert.throws(() => client.timestamps({ [wrong]: 1 }), RegExp(wrong));
+  }
+  const link = await proxy(t);
+  const timestamps = link.client.timestamps({ highest: async () => 5 });
+  assert.ok(timestamps instanceof Timestamps && !("name" in timestamps));
+  const [first, range] = await Promise.all([timestamps.next(), timestamps.take(2)]);
+  assert.deepEqual([[...range], link.queries], [[first + 1n, first + 2n], ["count=3&highest=5"]]);
 });
 
 test("a throwaway node shares no ids with the cluster", async (t) => {

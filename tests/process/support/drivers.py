@@ -11,6 +11,7 @@ Warnings go to standard error. Times are in seconds.
               cancel call                                      cancels, aborts or interrupts it
               fill fifo                                        blocks the application's thread pool
     client    sequence name [highest cache max]                a sequence
+              timestamps [highest]                             an object like a sequence
               series name [highest stored format start dates]  a series
               lock name [ttl wait text]                        a lock, and its fencing number
               watch name                                       none; logs each holder
@@ -100,7 +101,7 @@ class Call:
         fields = self.fields.result(timeout_s)
         if "error" in fields:
             raise Failure(fields)
-        if self.command in ("client", "sequence", "series", "lock"):
+        if self.command in ("client", "sequence", "timestamps", "series", "lock"):
             return Object(self.driver, self.tag, fields["value"])
         return RESULTS.get(self.command, str)(fields["value"])
 

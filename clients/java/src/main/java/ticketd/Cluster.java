@@ -12,7 +12,8 @@ import ticketd.Request.Reply;
 
 /**
  * Sends each request to one node after the other, until one of them decides. Create it once, and
- * pass it to a {@link Sequence}, a {@link Lock} or a {@link Series}. Threads can share all four.
+ * pass it to a {@link Sequence}, {@link Timestamps}, a {@link Lock} or a {@link Series}. Threads
+ * can share all of them.
  */
 public final class Cluster {
   /** Means that ticketd or a proxy has refused a request. */

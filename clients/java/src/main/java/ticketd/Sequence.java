@@ -28,11 +28,12 @@ public final class Sequence {
     private final long highest;
     private int cacheSize;
     private long max = Long.MAX_VALUE;
+    private int maxCount = MAX_COUNT;
 
     private Builder(Cluster cluster, String name, long highest) {
       require(highest >= 0, "highest cannot be negative");
       this.cluster = cluster;
-      this.name = Request.requireName(cluster, name);
+      this.name = name;
       this.highest = highest;
     }
 
@@ -75,9 +76,10 @@ public final class Sequence {
   private static final long PREFETCH_PAUSE_MS = 1000;
 
   private final Cluster cluster;
-  private final String name;
+  private final String name; // Null for timestamps.
   private final int cacheSize;
   private final long max;
+  private final int maxCount;
   /** Is held while a request is under way, and guards the next two. All ids are unsigned. */
   private final ReentrantLock sending = new ReentrantLock(true);
   private long highest;
@@ -106,11 +108,18 @@ public final class Sequence {
     highest = options.highest;
     cacheSize = options.cacheSize;
     max = options.max;
+    maxCount = options.maxCount;
   }
 
   /** Is like the constructor, but allows options. */
   public static Builder builder(Cluster cluster, String name, long highest) {
-    return new Builder(cluster, name, highest);
+    return new Builder(cluster, Request.requireName(cluster, name), highest);
+  }
+
+  static Sequence ofTimestamps(Cluster cluster, long highest, int maxCount) {
+    var builder = new Builder(cluster, null, highest);
+    builder.maxCount = maxCount;
+    return builder.build();
   }
 
   /** Returns a new id, which is never 0. */
@@ -120,7 +129,9 @@ public final class Sequence {
 
   /** Returns from 1 to 1,000,000 consecutive new ids. */
   public Range take(int count) throws TicketdException, InterruptedException {
-    require(1 <= count && count <= MAX_COUNT, "count must be from 1 to 1,000,000");
+    if (count < 1 || count > maxCount) {
+      throw new IllegalArgumentException("count must be from 1 to " + maxCount);
+    }
     long cached = takeCached(count);
     long first = cached != 0 ? cached : takeInGroup(count);
     long last = first + count - 1;
@@ -136,7 +147,7 @@ public final class Sequence {
     Group group;
     int offset;
     synchronized (monitor) {
-      group = unsent = unsent.count + count > MAX_COUNT ? new Group() : unsent;
+      group = unsent = unsent.count + count > maxCount ? new Group() : unsent;
       offset = group.count;
       group.count += count;
       group.waiting.incrementAndGet();
@@ -172,7 +183,7 @@ public final class Sequence {
       if (group.waiting.get() == 0) return;
       long first = takeCached(group.count);
       if (first == 0) {
-        int count = Math.min(group.count + cacheSize, MAX_COUNT);
+        int count = Math.min(group.count + cacheSize, maxCount);
         first = fetch(count);
         synchronized (monitor) { // Older ids would now be out of order.
           cachedFirst = first + group.count;
@@ -257,20 +268,25 @@ public final class Sequence {
 
   private long ask(int count) throws TicketdException, InterruptedException {
     String known = highest == 0 ? "" : Long.toUnsignedString(highest);
+    var path = name == null ? new String[] {"timestamp"} : new String[] {"seq", name};
     var request = new Request("POST", reply -> reply.number("first") != null
-        && reply.json().get("count") instanceof Number got && got.intValue() == count, "seq", name);
-    request.mayBeRedirected = true;
+        && reply.json().get("count") instanceof Number got && got.intValue() == count, path);
+    request.mayBeRedirected = name != null;
     try {
       long first = cluster.ask(request.with("count", count).with("highest", known)).number("first");
       if (highest != 0 && Long.compareUnsigned(first, highest) <= 0) {
-        throw new Refusal("sequence-behind", "the sequence is behind your application: it has"
+        String source = name == null ? "the cluster" : "the sequence";
+        throw new Refusal("sequence-behind", source + " is behind your application: it has"
             + " issued " + first + ", so the node ignores `highest`. Upgrade ticketd");
       }
       highest = first + count - 1;
       return first;
     } catch (Refusal e) {
-      throw !e.is("sequence-behind") ? e
-          : e.with(". The sequence is '" + name + "', and your highest is " + known);
+      if (e.is("no-route") && name == null) {
+        throw e.with(" (timestamps need ticketd 3.0: upgrade the nodes, or check their URLs)");
+      }
+      String whose = name == null ? ". Your" : ". The sequence is '" + name + "', and your";
+      throw e.is("sequence-behind") ? e.with(whose + " highest is " + known) : e;
     }
   }
 }
