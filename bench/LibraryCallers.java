@@ -21,6 +21,7 @@ import java.util.function.BooleanSupplier;
 import ticketd.Cluster;
 import ticketd.Lock;
 import ticketd.Sequence;
+import ticketd.Timestamps;
 
 /** The callers of bench/libraries in Java. library_programs.py describes input and output. */
 final class LibraryCallers {
@@ -178,10 +179,13 @@ final class LibraryCallers {
       throws IOException, InterruptedException, ExecutionException {
     Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
     Cluster cluster = new Cluster();
+    Cluster follower = Cluster.builder().nodes(List.of(System.getenv("FOLLOWER"))).build();
     Map<String, Call> calls =
         Map.of(
             "ordered", new Sequence(cluster, "ordered", 0)::next,
             "raw", new Raw(List.of(System.getenv("TICKETD_NODES")))::next,
+            "timestamp", new Timestamps(cluster, 0)::next,
+            "follower_timestamp", new Timestamps(follower, 0)::next,
             "cached", Sequence.builder(cluster, "cached", 0).cache(CACHE_SIZE).build()::next,
             "uuid", LibraryCallers::randomUuid,
             "lock", () -> turn(cluster));

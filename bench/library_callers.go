@@ -156,6 +156,7 @@ func failover(nodes []string) []any {
 
 func main() {
 	cluster := must(ticketd.New(ticketd.Config{}))
+	follower := must(ticketd.New(ticketd.Config{Nodes: []string{os.Getenv("FOLLOWER")}}))
 	calls := map[string]call{
 		"ordered": cluster.Sequence("ordered", 0).Next,
 		"raw":     rawClient(os.Getenv("TICKETD_NODES")),
@@ -166,6 +167,8 @@ func main() {
 			lock.Release()
 			return lock.Number, nil
 		},
+		"timestamp":          cluster.Timestamps(0).Next,
+		"follower_timestamp": follower.Timestamps(0).Next,
 	}
 	var names []string
 	for name := range calls {

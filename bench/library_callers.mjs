@@ -93,9 +93,13 @@ const merged = new Supply((count) => firstOf({
 const client = new Client();
 const ordered = client.sequence("ordered");
 const cached = client.sequence("cached", { cache: CACHE_SIZE });
+const timestamps = client.timestamps();
+const atFollower = new Client({ nodes: process.env.FOLLOWER }).timestamps();
 const calls = {
   ordered: () => ordered.next(),
   raw: rawClient(process.env.TICKETD_NODES),
+  timestamp: () => timestamps.next(),
+  follower_timestamp: () => atFollower.next(),
   cached: () => cached.next(),
   uuid() {
     randomUUID();

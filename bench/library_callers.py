@@ -171,6 +171,8 @@ def main(threads: ThreadPoolExecutor) -> None:
     ordered, merged = client.sequence("ordered"), Supply(pool.many, 0)
     calls: dict[str, Call] = {
         "ordered": ordered.next, "raw": Raw(os.environ["TICKETD_NODES"]).next,
+        "timestamp": client.timestamps().next,
+        "follower_timestamp": ticketd.Client(os.environ["FOLLOWER"]).timestamps().next,
         "cached": client.sequence("cached", cache=CACHE_SIZE).next, "uuid": random_uuid,
         "lock": turn, "nextval": pool.one, "shared_nextval": lambda: merged.take(1)}
     print(json.dumps([f"Python 3.{sys.version_info.minor}", [*calls, "asyncio"]]), flush=True)

@@ -8,7 +8,7 @@ input with a line of JSON, which ends with the numbers that each caller got:
 
 A caller reads the clock and keeps a number only after REPEATS calls, because that would be much of
 the time of a quick call. The program checks the order of these numbers itself. If a call fails, the
-program exits.
+program exits. $TICKETD_NODES has the URL of the leader, and $FOLLOWER that of another node.
 """
 
 import ctypes

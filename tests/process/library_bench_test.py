@@ -43,7 +43,7 @@ class Benchmark(ProcessTest):
         self.assertRegex(lines, r"safe ids \| 3 \| 3 \|\n.*election( \| [1-8]){2} \|$")
         head, _, *rows = table.splitlines()
         self.assertRegex(head, r"Python 3\.\d+ \| Node.js \d+ \| Go 1\.\d+ \| Java \d+ \|$")
-        self.assertEqual(19, len(rows))
+        self.assertEqual(24, len(rows))
         for row in rows:
             figures = 1 if "asyncio" in row else 2 if re.search("nextval|query", row) else 4
             self.assertRegex(row, r"^\|[^|]+\|" + r" -?[\d.,]+ \|" * figures +
@@ -55,9 +55,9 @@ class Benchmark(ProcessTest):
         node = self.new_cluster(1)[1]
         for language, build in programs.LANGUAGES.items():
             command = build(self.home)
-            for call in ("ordered", "raw"):
+            for call in ("ordered", "raw", "timestamp"):
                 with self.subTest(language=language, call=call):
-                    program = self.start(command, **self.postgres.environment,
+                    program = self.start(command, **self.postgres.environment, FOLLOWER=node.url,
                                          TICKETD_NODES=f"http://{node.http}/no/such/path")
                     with self.assertRaisesRegex(programs.Failed, "the callers failed"):
                         program.measure(programs.Way(call, 2), 0.01)
