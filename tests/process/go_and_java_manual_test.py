@@ -7,7 +7,7 @@ import shutil
 import unittest
 from pathlib import Path
 
-from support.compiled import go_program, java_program
+from support.compiled import QUICK_JVM, go_program, java_program
 from support.harness import ProcessTest, absent, main
 from support.http_client import curl
 from support.libraries import output_of
@@ -118,7 +118,8 @@ class Manual(ProcessTest):
         self.write("META-INF/persistence.xml", PERSISTENCE)
         path = ":".join(map(str, (self.directory, ROOT / "clients/java/src/main/java", *JPA_JARS)))
         # Debian's provider has the older name of the package.
-        output_of("javac", "-cp", path, "-d", self.directory, self.write("Shop.java", SHOP),
+        output_of("javac", *(f"-J{option}" for option in QUICK_JVM), "-cp", path, "-d",
+                  self.directory, self.write("Shop.java", SHOP),
                   self.write("Purchase.java", entity.replace("jakarta.", "javax.")))
         for highest, printed in (("0", "[1Ada, 2Charles]\n"), ("50", "sequence-behind\n")):
             self.assertEqual(printed, output_of("java", "-XX:TieredStopAtLevel=1", "-cp", path,
@@ -139,7 +140,8 @@ class Manual(ProcessTest):
         for language, number in (("Go", "R-2026-0002\n"), ("Java", "R-2026-0003\n")):
             command = f"{commands[language]} receipts {language} 2026-03-31 R-2026-0001"
             self.assertEqual(number, output_of("sh", "-c", command, cwd=clone, HOME=self.directory,
-                                               GOPROXY="off", TICKETD_NODES=self.node.url))
+                                               GOPROXY="off", TICKETD_NODES=self.node.url,
+                                               JAVA_TOOL_OPTIONS=" ".join(QUICK_JVM)))
 
 
 if __name__ == "__main__":
