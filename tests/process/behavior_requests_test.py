@@ -3,10 +3,13 @@
 """The table of behavior: retries, failover, and many calls at once. See support/behavior.py."""
 
 import contextlib
+import fcntl
 import itertools
 import os
 import re
 import socket
+import sys
+import termios
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -31,6 +34,10 @@ def begin_takes(series, count):
 
 def gaps(requests):
     return [later.time - earlier.time for earlier, later in itertools.pairwise(requests)]
+
+
+def unacknowledged_bytes(connection):
+    return int.from_bytes(fcntl.ioctl(connection, termios.TIOCOUTQ, bytes(4)), sys.byteorder)
 
 
 class RequestRows(Rows):
@@ -255,25 +262,28 @@ class Connections(RequestRows):
 
     @row(**dict.fromkeys(("python", "node", "go"), "its standard library reads responses"))
     def test_a_response_that_nobody_has_asked_for_is_dropped(self):
-        def answer_twice(listener, pause_s):
+        def answer_twice(listener, is_idle):
             with listener.accept()[0] as first:
                 first.recv(65536)
                 reply, unasked = NUMBER.replace("Connection: close", KEEP_OPEN), response(408)
-                for text in (reply, unasked) if pause_s else (reply + unasked,):
-                    first.sendall(text.encode())
-                    time.sleep(pause_s)
+                if is_idle:
+                    first.sendall(reply.encode())
+                    is_taken.wait(60)
+                first.sendall((unasked if is_idle else reply + unasked).encode())
+                wait_until(lambda: not unacknowledged_bytes(first), "the response's arrival")
                 is_sent.set()
                 with listener.accept()[0] as second:
                     second.recv(65536)
                     second.sendall(NUMBER.encode())
 
-        for pause_s in (0, 0.5):
+        for is_idle in (False, True):
             with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
                 listener.settimeout(60)
-                is_sent = threading.Event()
-                pool.submit(answer_twice, listener, pause_s)
+                is_taken, is_sent = threading.Event(), threading.Event()
+                pool.submit(answer_twice, listener, is_idle)
                 series = self.series(f"http://127.0.0.1:{listener.getsockname()[1]}", retry=0)
                 self.assertEqual("7", series.take("a"))
+                is_taken.set()
                 self.assertTrue(is_sent.wait(60))
                 self.assertEqual("7", series.take("a"))
 
