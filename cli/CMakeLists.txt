@@ -40,7 +40,7 @@ ticketd_library(cli COLD
           lock/commands_lock.cpp lock/commands_unlock.cpp lock/job.cpp lock/job_processes.cpp
           lock/lock_client.cpp options/installed_service.cpp
   LINKS cli_calls cli_options cli_console lists copy load protocol_clients server status net tls store raft services
-        ticket lock series base spdlog::spdlog)
+        ticket timestamp lock series base spdlog::spdlog)
 
 # Each build asks git for the version. The program's own version() goes before that of base, so that a new
 # commit compiles one file and links one program; tests see the project's version.

@@ -121,6 +121,7 @@ struct Runner {
   }
   int operator()(const SeriesCommand& command) const { return ask(command, run_series); }
   int operator()(const NextCommand& command) const { return ask(command, next); }
+  int operator()(const TimestampCommand& command) const { return ask(command, take_timestamps); }
   int operator()(const GetCommand& command) const { return ask(command, get); }
   int operator()(const ListCommand& command) const { return ask(command, list); }
   int operator()(const BackupCommand& command) const { return ask(command, backup); }

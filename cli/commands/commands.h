@@ -29,6 +29,7 @@ int restore(const RestoreCommand& command, const net::Security& security);
 int export_numbers(const ExportCommand& command, RpcClient& rpc);
 int import_numbers(const ImportCommand& command, RpcClient& rpc);
 int next(const NextCommand& command, RpcClient& rpc);
+int take_timestamps(const TimestampCommand& command, RpcClient& rpc);
 int get(const GetCommand& command, RpcClient& rpc);
 int list(const ListCommand& command, RpcClient& rpc);
 int status(const StatusCommand& command, RpcClient& rpc);

@@ -1,4 +1,4 @@
-// next, get, list: commands for sequences.
+// next, timestamp, get, list: commands for ids.
 #include <algorithm>
 
 #include "base/text/escaped.h"
@@ -7,8 +7,11 @@
 #include "cli/commands/commands.h"
 #include "cli/console.h"
 #include "cli/lists/number_list.h"
+#include "cli/rpc/attempts.h"
 #include "cli/rpc/local_node.h"
 #include "server/run.h"
+#include "services/timestamp/timestamps.h"
+#include "services/verdict.h"
 
 namespace ticketd::cli {
 namespace {
@@ -20,6 +23,19 @@ std::uint64_t timeout_us(const Target& target) {
 bool is_unknown(const Result<net::Reply>& reply) {
   const auto* error = reply ? std::get_if<net::ErrorReply>(&*reply) : nullptr;
   return error != nullptr && error->code == services::Reason::kUnknown;
+}
+
+int print_range(std::uint64_t first, std::uint64_t count) {
+  return print(count > 1 ? formatted("{}-{}\n", first, first + count - 1)
+                         : formatted("{}\n", first));
+}
+
+/// Returns true if a member must be upgraded first. A leader of 2.0.0 does not know the service,
+/// and lets only administrators call an unknown one.
+bool lacks_timestamps(const services::Refusal& refusal) {
+  return refusal.message == services::kNeedsNewerFormat ||
+         refusal.message.contains("has no service") ||
+         refusal.message.contains("may not administer the cluster");
 }
 
 std::string text_page(const net::QueryReply& page) {
@@ -57,12 +73,25 @@ int next(const NextCommand& command, RpcClient& rpc) {
                       "; run the command again with the same --idempotency-key, so that the "
                       "tickets are not taken twice"});
   }
-  if (!taken) return fail(taken.error());
-  std::string text = std::to_string(taken->first);
-  if (command.count > 1) {
-    text += "-" + std::to_string(taken->first + taken->count - 1);
-  }
-  return print(text + "\n");
+  return taken ? print_range(taken->first, taken->count) : fail(taken.error());
+}
+
+int take_timestamps(const TimestampCommand& command, RpcClient& rpc) {
+  using Answer = services::Answer<timestamp::Taken>;
+  const Result<Addresses> contacts = contacts_of(command.target);
+  if (!contacts) return fail(contacts.error());
+  const net::ServiceCall call{timestamp::kServiceNumber, timestamp::encode_number(command.count),
+                              timeout_us(command.target)};
+  const auto attempt = [&]() -> Answer {
+    const timestamp::Answer answer =
+        timestamp::answer_in(service_answer(rpc.call_leader(*contacts, call)), command.count);
+    const auto* refusal = std::get_if<services::Refusal>(&answer);
+    if (refusal == nullptr) return std::get<timestamp::Taken>(answer);
+    if (!lacks_timestamps(*refusal)) return *refusal;
+    return services::Refusal{services::Reason::kRefused, std::string(services::kNeedsNewerFormat)};
+  };
+  const auto taken = repeat<timestamp::Taken>(rpc, services::Effect::kIdempotent, attempt).outcome;
+  return taken ? print_range(taken->first, taken->count) : fail(taken.error());
 }
 
 int get(const GetCommand& command, RpcClient& rpc) {

@@ -291,13 +291,14 @@ void Generator::take_reply(Client& client, const Reply& reply, Nanos at) {
 
 /// Handles the reply to one of a connection's initial requests (opening_). Any reply other than a
 /// redirect normally comes from the leader. Redis AUTH is the exception, because followers answer
-/// it too. Over the Redis protocol, only a load with a series has a probe after it.
+/// it too. Over the Redis protocol, only series and timestamps have a probe after it.
 void Generator::take_opening_reply(Client& client, const Reply& reply, Nanos at) {
+  const Work& work = options_.work;
   --client.opening;
   if (reply.outcome == Outcome::kDone || reply.outcome == Outcome::kRefused) {
     if (client.opening != 0) {
       continue_opening(client, at);
-    } else if (options_.work.protocol != Protocol::kRedis || !options_.work.series.empty()) {
+    } else if (work.protocol != Protocol::kRedis || !work.series.empty() || work.timestamps) {
       found(client);
     }
     return;

@@ -58,7 +58,7 @@ std::string http_request(const Work& work, std::string_view host, const Placehol
     request.body = work.body;
     return to_string(request);
   }
-  std::string target = "/";
+  std::string target = work.timestamps ? "/timestamp" : "/";
   if (!work.sequence.empty()) {
     target += "seq/" + component_encoded(name_with(work, with.digit));
   }
@@ -85,7 +85,7 @@ std::string redis_request(const Work& work, const Placeholders& with) {
   if (work.batch != 0) return redis_batch(work, with.uuid);
   if (!work.series.empty()) return client::redis_command({"SERIES.TAKE", work.series, with.uuid});
   if (!work.takes_tickets()) return client::redis_command(words_of(work.command));
-  std::vector<std::string> words{"TICKET"};
+  std::vector<std::string> words{work.timestamps ? "TICKET.TIMESTAMP" : "TICKET"};
   if (!work.sequence.empty()) words.push_back(name_with(work, with.digit));
   if (work.count != 0) words.insert(words.end(), {"COUNT", std::to_string(work.count)});
   if (work.idempotent) words.insert(words.end(), {"IDEMPOTENT", with.uuid});
@@ -169,14 +169,15 @@ void RequestWriter::append_to(std::string& out) {
 std::string leader_probe(const Work& work, std::string_view host) {
   constexpr std::int32_t kSessionTimeoutMs = 30'000;
   if (work.protocol == Protocol::kZookeeper) return client::greeting({}, 0, kSessionTimeoutMs);
-  // Followers forward requests for series and for /seq instead of redirecting them, so the client
-  // would never find the leader. First send a request that followers do redirect.
+  // Followers forward requests for series, timestamps and /seq instead of redirecting them, so the
+  // client would never find the leader. First send a request that followers do redirect.
   if (work.protocol == Protocol::kRedis) {
+    if (work.timestamps) return client::redis_command({"TICKET.GET", "timestamps"});
     return work.series.empty() ? "" : client::redis_command({"TICKET.GET", work.series});
   }
   // This PUT is harmless, because advancing a sequence to 0 changes nothing.
-  const bool needed = work.takes_tickets() && !(work.sequence.empty() && work.series.empty());
-  return needed ? http_put(work, host, "/", "0") : "";
+  const bool is_forwarded = work.timestamps || !work.sequence.empty() || !work.series.empty();
+  return work.takes_tickets() && is_forwarded ? http_put(work, host, "/", "0") : "";
 }
 
 std::vector<std::string> opening(const Work& work, std::string_view host) {

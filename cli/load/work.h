@@ -33,6 +33,8 @@ struct Work {
   std::uint64_t batch = 0;
   /// If true, the references ascend with the time, instead of being random.
   bool ascending = false;
+  /// If true, the tickets are timestamps. Excludes a sequence, a key and a series.
+  bool timestamps = false;
 
   /// For Redis, the command to send, with spaces between the words. For ZooKeeper, either
   /// "create PATH" to create sequential nodes, or "get PATH" to read a node.

@@ -163,6 +163,15 @@ With --highest, the command fails instead of printing that number or a smaller o
   ticketd next orders --idempotency-key 7f3a-1
   ticketd next --count 100 --peer 127.0.0.1:9000,127.0.0.1:9001
 )"},
+    {CommandName::kTimestamp, "timestamp", "", "take a timestamp, or several, and print it",
+     R"(Prints an id that is also the time, in microseconds since 1970. It is unique, and larger
+than all timestamps that any client has received. With --count it takes several, and prints
+FIRST-LAST. If a reply is lost, the command retries by itself. A token needs the permission `take`
+without names.
+
+  ticketd timestamp
+  ticketd timestamp --count 100 --peer 127.0.0.1:9000,127.0.0.1:9001
+)"},
     {CommandName::kGet, "get", "[KEY]", "print the last number issued",
      R"(Prints the last number issued from the sequence KEY, or -1 if there is no such sequence.
 Without KEY, it prints the last number of the unnamed sequence, or 0 if none was issued. The
@@ -232,15 +241,13 @@ release the lock of a later holder, and is safe to repeat.
 )"},
     {CommandName::kBench, "bench", "", "load a cluster and measure it",
      R"(Takes tickets from the leader over many connections, and prints the throughput and the
-latency. After a failover it continues with the new leader. The tickets are used up. Progress goes
-to standard error. The command exits with 1 if nobody answers, or if the numbers on a connection
-do not grow. To measure any other server, use --command or --target.
+latency. After a failover it continues with the new leader. The tickets are used up. It exits with
+1 if nobody answers, or if numbers do not grow. For any other server, use --command or --target.
 
 Use --idempotent and --series only on a test cluster. The keys count toward --idempotency-keys until
 they expire. A series is created if it is missing, and can never be deleted after the run.
 
-  ticketd bench --clients 64
-  ticketd bench --clients 64 --series test
+  ticketd bench --clients 64 --timestamps
   ticketd bench --clients 4 --series test --batch 1000 --ascending
   ticketd bench --clients 64 --rate 20000 --time 60 --sequence orders -o json
   ticketd bench --redis 127.0.0.1:6379 --command "INCR k" --clients 64 --pipeline 64

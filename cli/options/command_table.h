@@ -23,6 +23,7 @@ enum class CommandName : std::uint8_t {
   kExport,
   kImport,
   kNext,
+  kTimestamp,
   kGet,
   kList,
   kStatus,
@@ -54,7 +55,7 @@ inline constexpr CommandSet kClientCommands =
     only(CommandName::kNext, CommandName::kGet, CommandName::kList, CommandName::kStatus,
          CommandName::kRemove, CommandName::kTransfer, CommandName::kUpgrade, CommandName::kBackup,
          CommandName::kExport, CommandName::kImport, CommandName::kLock, CommandName::kUnlock,
-         CommandName::kSeries, CommandName::kKeep);
+         CommandName::kSeries, CommandName::kKeep, CommandName::kTimestamp);
 
 /// Commands that default to the node of the installed service. `leave` is not one of them, because
 /// it destroys data without asking for confirmation.

@@ -74,8 +74,9 @@ constexpr const char* kOverview =
 
 Ids, locks and invoices                 Nodes and members
   next       take the next id             (none)    run the node in --path
-  get        print the last id            start     start a new cluster
-  list       list the named sequences     join      join a cluster
+  timestamp  take the time as an id       start     start a new cluster
+  get        print the last id            join      join a cluster
+  list       list the named sequences     found     make a cluster from nothing
   export     print all sequences          status    show a node and its cluster
   import     move sequences forward       transfer  make a member the leader
   lock       run a command with a lock    remove    remove a member
@@ -86,10 +87,9 @@ Tools                                   Data
   key        create a cluster key         backup    back up a running cluster
   token      create a user's token        restore   make a cluster from a backup
   config     print a node's options       recover   make a cluster from one node
-  bench      measure a cluster            found     make a cluster from nothing
-  copy-tree  copy from ZooKeeper          verify    check a stopped node's data
-  version    print the version            drop      destroy a node's data
-  help       explain a command            keep      let a fenced cluster go on
+  bench      measure a cluster            verify    check a stopped node's data
+  copy-tree  copy from ZooKeeper          drop      destroy a node's data
+  version    print the version            keep      let a fenced cluster go on
 Example:  ticketd start --id 1 -P one    runs a cluster of one node, in ./one
           ticketd next rows              takes an id, in a second terminal
 `ticketd help COMMAND` explains a command. `ticketd --help-all` has all options.

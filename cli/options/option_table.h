@@ -239,9 +239,9 @@ inline constexpr OptionRow kOptions[] = {
      FIELD(token.authorities),
      "CA certificates for verifying the nodes when using a token or --tls [the system's CAs]. For "
      "copy-tree, this option turns on TLS with the target"},
-    {client(only(kNext, kBench)), "count", 0, "N", "1",
+    {client(only(kNext, kTimestamp, kBench)), "count", 0, "N", "1",
      FIELD(next.count, .least = 1, .most = ticket::kMaxCount),
-     "take N consecutive numbers, 1 to 1000000"},
+     "take N consecutive numbers, 1 to 1000000, or up to 1000 timestamps"},
     {client(only(kNext)), "idempotency_key", 0, "K", nullptr, FIELD(next.idempotency_key),
      "1 to 64 visible ASCII characters; a retry with the same key prints the same tickets instead "
      "of taking new ones"},
@@ -369,6 +369,8 @@ inline constexpr OptionRow kOptions[] = {
      "spread the requests over N sequences, 1 to 100000000, named KEY-00000000 and so on"},
     {kBenchmark, "idempotent", 0, nullptr, nullptr, FIELD(bench.load.work.idempotent),
      "send a random UUID as the idempotency key of each request"},
+    {kBenchmark, "timestamps", 0, nullptr, nullptr, FIELD(bench.load.work.timestamps),
+     "take timestamps instead of tickets"},
     {kBenchmark, "series", 0, "NAME", nullptr, FIELD(bench.load.work.series),
      "use this series, with a random UUID as each reference; it keeps these numbers forever"},
     {kBenchmark, "batch", 0, "N", nullptr,

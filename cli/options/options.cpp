@@ -16,6 +16,7 @@
 #include "cli/options/values.h"
 #include "net/access/file.h"
 #include "raft/configuration.h"
+#include "services/timestamp/request.h"
 
 namespace ticketd::cli {
 namespace {
@@ -260,6 +261,8 @@ Command command_of(Values& values) {
       return series_command(values, target(values));
     case CommandName::kNext:
       return next_command(values);
+    case CommandName::kTimestamp:
+      return TimestampCommand{target(values), timestamp_count(values)};
     case CommandName::kGet:
       return GetCommand{target(values), sequence_argument(values), given.flag("stale")};
     case CommandName::kList:
@@ -308,6 +311,10 @@ std::vector<std::string> files_of(const Given& given) {
 }
 
 }  // namespace
+
+std::uint64_t timestamp_count(Values& values) {
+  return values.parsed("count", parse_number(values.text("count"), 1, timestamp::kCountMax));
+}
 
 bool has_fault(const Given& given, const std::string& subject) {
   Values values(given);

@@ -206,6 +206,11 @@ struct NextCommand {
   std::optional<std::uint64_t> highest{};
 };
 
+struct TimestampCommand {
+  Target target;
+  std::uint64_t count = 1;
+};
+
 struct GetCommand {
   Target target;
   /// Empty for the unnamed sequence.
@@ -329,7 +334,7 @@ using Command =
                  NextCommand, GetCommand, ListCommand, StatusCommand, LiveCommand, RemoveCommand,
                  TransferCommand, UpgradeCommand, BenchCommand, CopyTreeCommand, TokenCommand,
                  HelpCommand, VersionCommand, ConfigCommand, KeyCommand, LockCommand, UnlockCommand,
-                 SeriesCommand, RemoveUnlistedCommand, FoundCommand, KeepCommand>;
+                 SeriesCommand, RemoveUnlistedCommand, FoundCommand, KeepCommand, TimestampCommand>;
 
 /// The token with which the user of a client command authenticates, instead of a cluster key.
 struct TokenOptions {

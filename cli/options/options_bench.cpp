@@ -47,7 +47,7 @@ void check_together(Values& values) {
   exclude(general, "count", values);
   exclude(general, "idempotent", values);
   // In the Redis command TICKET, a count or a key must follow a sequence name.
-  if (is_redis) {
+  if (is_redis && !values.given.has("timestamps")) {
     require("count", "sequence", values);
     require("idempotent", "sequence", values);
   }
@@ -68,6 +68,13 @@ void check_locks(Values& values) {
   constexpr Option kOthers[] = {"pipeline", "rate",   "sequence", "keys",  "count",
                                 "command",  "method", "body",     "expect", "idempotent", "series"};
   for (const Option other : kOthers) exclude("locks", other, values);
+}
+
+void check_timestamps(Values& values) {
+  constexpr Option kOthers[] = {"sequence", "keys",    "idempotent", "series",
+                                "locks",    "command", "target",     "zookeeper"};
+  for (const Option other : kOthers) exclude("timestamps", other, values);
+  if (values.given.has("timestamps")) timestamp_count(values);
 }
 
 bool is_word(const std::string& text) {
@@ -101,6 +108,7 @@ BenchCommand bench_command(Values& values) {
   BenchCommand& command = values.fields.bench;
   load::Options& load = command.load;
   load::Work& work = load.work;
+  check_timestamps(values);
   check_locks(values);
   check_series(work.series, values);
   if (given.has("zookeeper")) {

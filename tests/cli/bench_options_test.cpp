@@ -44,6 +44,10 @@ TEST_CASE("the options of the bench command are parsed, and missing ones get def
   CHECK_FALSE(bare.load.work.idempotent);
   CHECK(parsed<BenchCommand>("bench --idempotent").load.work.idempotent);
   CHECK(parsed<BenchCommand>("bench --redis a:1 --series s").load.work.series == "s");
+  CHECK_FALSE(bare.load.work.timestamps);
+  const auto stamps = parsed<BenchCommand>("bench --redis a:1 --timestamps --count 1000");
+  CHECK(stamps.load.work.timestamps);
+  CHECK(stamps.load.work.count == 1000);
 }
 
 TEST_CASE("the bench command refuses invalid options and invalid combinations of options") {
@@ -90,6 +94,15 @@ TEST_CASE("the bench command refuses invalid options and invalid combinations of
       {"--series s --locks 1", "--locks cannot be combined with --series"},
       {"--series s --zookeeper a:1", "--zookeeper cannot be combined with --series"},
       {"--series ..", "--series: the name of a series must not be . or .."},
+      {"--timestamps --count 1001", "from 1 to 1000,"},
+      {"--timestamps --sequence k", "--timestamps cannot be combined with --sequence"},
+      {"--timestamps --keys 2", "--timestamps cannot be combined with --keys"},
+      {"--timestamps --idempotent", "--timestamps cannot be combined with --idempotent"},
+      {"--timestamps --series s", "--timestamps cannot be combined with --series"},
+      {"--timestamps --locks 1", "--timestamps cannot be combined with --locks"},
+      {"--timestamps --target /", "--timestamps cannot be combined with --target"},
+      {"--timestamps --redis a:1 --command X", "--timestamps cannot be combined with --command"},
+      {"--timestamps --zookeeper a:1", "--timestamps cannot be combined with --zookeeper"},
       {"-o xml", "--output"},
   };
   for (const auto& [line, expected] : lines) {

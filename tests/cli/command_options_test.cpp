@@ -62,6 +62,11 @@ TEST_CASE("client commands accept several --peer options, each with one or more 
   CHECK(parsed<NextCommand>("next").count == 1);
   CHECK(parsed<NextCommand>("next").target.peers.empty());
   CHECK(parsed<NextCommand>("next").target.timeout.count() == 5000);
+  CHECK(parsed<TimestampCommand>("timestamp").count == 1);
+  CHECK(parsed<TimestampCommand>("timestamp --count 1000 --peer a:1").count == 1000);
+  CHECK(fault("timestamp --count 1001").contains("from 1 to 1000,"));
+  CHECK(fault("timestamp --idempotency-key k").contains("'next'"));
+  CHECK(fault("timestamp orders").contains("orders"));
   CHECK_FALSE(parsed<StatusCommand>("status").json);
   CHECK_FALSE(parsed<StatusCommand>("status -o text").json);
   CHECK(parsed<StatusCommand>("status -o json").json);

@@ -38,7 +38,8 @@ TEST_CASE("--help names every command, and fits on one screen") {
   const std::string text = help();
   for (const CommandRow& row : command_rows()) {
     CAPTURE(row.word);
-    CHECK(text.contains(std::string("  ") + row.word + "  "));
+    const bool is_help = row.name == CommandName::kHelp;
+    CHECK(text.contains(is_help ? "`ticketd help COMMAND`" : std::string("  ") + row.word + "  "));
   }
   // The last line of the screen is for the prompt.
   CHECK(std::count(text.begin(), text.end(), '\n') <= 23);

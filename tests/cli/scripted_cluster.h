@@ -40,6 +40,7 @@ class ScriptedCluster : public RpcClient {
   /// Answers the queries, which are recorded in `queries`.
   std::function<net::Reply(const ticket::Query&)> query_answer;
   std::vector<net::QueryCall> queries;
+  std::function<net::Reply(const net::ServiceCall&)> service_reply;
   std::optional<net::Reply> transfer_answer;
   std::optional<net::Reply> upgrade_answer;
   std::optional<raft::NodeId> leader;
@@ -88,6 +89,9 @@ class ScriptedCluster : public RpcClient {
     if (const auto* query = std::get_if<net::QueryCall>(&call)) {
       queries.push_back(*query);
       return query_answer(query->query);
+    }
+    if (const auto* service = std::get_if<net::ServiceCall>(&call); service && service_reply) {
+      return service_reply(*service);
     }
     if (const auto* transfer = std::get_if<net::TransferCall>(&call)) {
       if (!transfer_answer) leader = transfer->target;

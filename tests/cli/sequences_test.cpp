@@ -1,10 +1,13 @@
-// The commands `next`, `get` and `list`.
+// The commands `next`, `timestamp`, `get` and `list`.
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
 
 #include "base/text/escaped.h"
 #include "cli/commands/commands.h"
+#include "services/call_encoding.h"
+#include "services/timestamp/state_machine.h"
+#include "services/verdict.h"
 #include "tests/cli/captured.h"
 #include "tests/cli/scripted_cluster.h"
 
@@ -68,6 +71,52 @@ TEST_CASE("the next command reports why a request was refused") {
     CHECK(answer.code == 1);
     CHECK(contains(answer.err, "for this reason"));
     CHECK_FALSE(contains(answer.err, "unknown"));
+  }
+}
+
+const net::Reply kTimestampReply =
+    net::ServiceReply{services::kOutcomeTag + timestamp::encode_number(1'799'501'234'567'891)};
+
+/// The leader sends these replies in turn, and then repeats the last one.
+Answer run_timestamp(std::uint64_t count, std::vector<net::Reply> replies) {
+  ScriptedCluster cluster(kTwo);
+  cluster.service_reply = [&](const net::ServiceCall& call) {
+    CHECK(call.service == timestamp::kServiceNumber);
+    CHECK(timestamp::decode_number(call.request) == count);
+    CHECK(call.timeout_us == 700'000);
+    return replies[std::min(cluster.calls.size(), replies.size()) - 1];
+  };
+  return captured([&] { return take_timestamps({impatient(), count}, cluster); });
+}
+
+TEST_CASE("the timestamp command prints one number, or a range as FIRST-LAST") {
+  CHECK(run_timestamp(1, {kTimestampReply}).out == "1799501234567891\n");
+  CHECK(run_timestamp(9, {kTimestampReply}).out == "1799501234567891-1799501234567899\n");
+}
+
+TEST_CASE("the timestamp command retries until its timeout, and never reports an unknown outcome") {
+  for (const Reason code : {Reason::kUnknown, Reason::kNoLeader, Reason::kBusy}) {
+    const net::Reply failure = refusal(code, "for this reason");
+    CHECK(run_timestamp(1, {failure, failure, kTimestampReply}).code == 0);
+    const Answer answer = run_timestamp(1, {failure});
+    CHECK(answer.code == 1);
+    CHECK(answer.out.empty());
+    CHECK(answer.err.starts_with("ticketd: for this reason"));
+  }
+}
+
+TEST_CASE("the timestamp command fails at once if it needs an upgrade or a permission") {
+  const std::string advice(services::kNeedsNewerFormat);
+  const std::string denial = "user web may not take timestamps";
+  const std::vector<std::pair<net::Reply, std::string>> cases{
+      {net::ServiceReply{services::kBusyTag + advice}, advice},
+      {refusal(Reason::kRefused, "this ticketd has no service 117 that accepts calls"), advice},
+      {refusal(Reason::kForbidden, "user web may not administer the cluster: see"), advice},
+      {refusal(Reason::kForbidden, denial), denial}};
+  for (const auto& [reply, message] : cases) {
+    const Answer answer = run_timestamp(1, {reply, kTimestampReply});
+    CHECK(answer.code == 1);
+    CHECK(answer.err == "ticketd: " + message + "\n");
   }
 }
 

@@ -62,8 +62,8 @@ TEST_CASE("every usage error is reported with its cause") {
       {"restore b --verify", "--verify is only valid with 'backup'"},
       {"--durability lower", "--durability: must be high, medium or low, not 'lower'"},
       {"start --id 1 --peer a:1",
-       "--peer is only valid with 'backup', 'keep', 'export', 'import', 'next', 'get', 'list', "
-       "'status', 'remove', 'transfer', 'upgrade'"},
+       "--peer is only valid with 'backup', 'keep', 'export', 'import', 'next', 'timestamp', "
+       "'get', 'list', 'status', 'remove', 'transfer', 'upgrade'"},
       {"status --count 2", "--count is only valid with 'next'"},
       {"next -o json", "--output is only valid with 'list', 'status', 'bench', 'copy-tree'"},
       {"next --stale", "--stale is only valid with 'get'"},

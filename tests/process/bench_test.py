@@ -6,6 +6,7 @@ failovers."""
 import http.server
 import itertools
 import json
+import re
 import signal
 import subprocess
 import tempfile
@@ -13,6 +14,7 @@ import threading
 
 from support import isolation
 from support.harness import Cluster, ProcessTest, close_cleanly, main, scaled
+from support.http_client import curl
 from support.node import host_and_port, spawn, ticketd
 from support.pace import SLOWDOWN, wait_until
 from support.packages import require
@@ -101,6 +103,19 @@ class Loads(ProcessTest):
             self.assert_exit(0, node.ticketd("series", "create", name, "--format", "A-{number}"))
             self.measure(option, address, "--series", name, "--requests", 3)
             self.assertIn("last A-3,", node.ticketd("series", "get", name).out)
+
+    def test_bench_takes_timestamps_at_the_leader(self):
+        def issued():
+            page = curl(self.cluster.leader().url + "metrics").text
+            return int(re.search(r"(?m)^ticketd_timestamps_issued_total (\d+)", page)[1])
+        for server in self.followers_addresses():
+            for load, each in ((["--pipeline", 4], 1), (["--count", 7, "--rate", 1000], 7)):
+                before = issued()
+                found = self.measure(*server, "--timestamps", "--requests", 50, "--clients", 2,
+                                     *load)
+                # The third connection was the one to the follower.
+                self.assertEqual((50, 3), (found["operations"], found["connects"]))
+                self.assertEqual(before + 50 * each, issued())
 
     def test_bench_sends_requests_at_the_given_rate(self):
         found = self.measure("--http", self.cluster[1].http, "--rate", 500, "--requests", 500,

@@ -8,6 +8,7 @@ import re
 import shlex
 import signal
 import subprocess
+import time
 
 from support import isolation
 from support.harness import Cluster, ProcessTest, close_cleanly, main
@@ -88,6 +89,17 @@ class ClientCommands(ProcessTest):
         self.assert_exit(0, ticketd("next", "--peer", dead, "--peer", self.cluster[1].peer))
         self.assert_exit(0, ticketd("next", "--peer", f"{dead},{self.cluster[1].peer}"))
         self.assert_exit(1, ticketd("next", "--peer", dead, "--request_timeout", 500))
+
+    def test_ticketd_timestamp_takes_ascending_timestamps_from_any_member(self):
+        last = time.time_ns() // 1000 - 1_000_000
+        for node in self.cluster.nodes.values():
+            one = int(self.assert_exit(0, node.ticketd("timestamp")).out)
+            many = self.assert_exit(0, node.ticketd("timestamp", "--count", 1000)).out
+            first, end = map(int, many.split("-"))
+            self.assertTrue(last < one < first == end - 999, (last, one, many))
+            last = end
+        self.assertLess(last, time.time_ns() // 1000 + 5_000_000)
+        self.assert_exit(2, self.cluster[1].ticketd("timestamp", "--count", 1001), "1 to 1000,")
 
     def test_the_transfer_command_makes_the_given_member_the_leader(self):
         for _ in range(2):

@@ -23,7 +23,7 @@ from support.users import PERMISSIONS, Users
 # The permission that each command requires. Every command that accepts --token-file must be listed
 # here or in TESTED_ELSEWHERE.
 COMMANDS = {
-    "next": "take", "next a --count 3": "take",
+    "next": "take", "next a --count 3": "take", "timestamp": "take",
     "get a": "read", "get a --stale": "read", "list": "read", "export": "read",
     "import numbers.tsv": "advance",
     "series take s a": "take", "series void s a --reason b": "take", "series get s a": "read",

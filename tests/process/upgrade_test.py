@@ -195,6 +195,17 @@ class Commands(UpgradeTest):
                 cluster.wait_voters(1, 2)
                 self.assert_exit(0, follower.ticketd("upgrade", program=program))
 
+    def test_the_timestamp_command_names_the_steps_until_the_upgrade_is_complete(self):
+        node = self.new_cluster().add(1)
+        advice = "upgrade all members, then run `ticketd upgrade`\n$"
+        node.program = releases.last_program()
+        self.assert_exit(1, node.start().ticketd("timestamp"), advice)
+        self.assertEqual(0, node.stop())
+        node.program = TICKETD
+        self.assert_exit(1, node.rejoin().ticketd("timestamp"), advice)
+        self.assert_exit(0, node.ticketd("upgrade"))
+        self.assertRegex(self.assert_exit(0, node.ticketd("timestamp")).out, r"^\d{16}\n$")
+
     def check_commands(self, node, program):
         for name, text in (("counters", "moved\t41\n"), ("old", "reference,number\nx,1\n"),
                            ("takes", "reference\nb\nc\n")):
