@@ -68,6 +68,24 @@ class Cluster(Ticketd):
             finally:
                 load.kill()
 
+    def bench_during(self, fault: Callable[[], None], *arguments: Any) -> Any:
+        """Like bench(), but causes a fault at the first report after the warm-up."""
+        with subprocess.Popen(self.bench_command(*arguments), stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, text=True) as load:
+            assert load.stderr
+            while "warming up" in load.stderr.readline():  # one line per second
+                pass
+            fault()
+            out, err = load.communicate()
+        if load.returncode != 0:
+            raise Failed(err.splitlines()[-1] if err else "bench failed")
+        return json.loads(out)
+
+    def silence_after_kill(self, leader: int, *load: Any) -> float:
+        """Kills the leader under load. Returns the longest time without an id in milliseconds."""
+        found = self.bench_during(lambda: self.kill(leader), *load, "--warmup", 0.5, "--time", 2.5)
+        return float(found["longest_silence_us"] / 1000)
+
     def metric(self, place: int, metric: str) -> float:
         """Returns the value of a metric, given with its labels, or 0 if the node lacks it."""
         page = wait_until(lambda: http(self.http[place], "/metrics"), f"node {place + 1}'s metrics")

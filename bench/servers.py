@@ -1,7 +1,10 @@
 """Starts servers to benchmark. Each runs on free loopback ports with its data in a directory of its
 own, which is deleted at the end. This module has ticketd and the bare server."""
 
+import contextlib
+import functools
 import json
+import operator
 import os
 import re
 import shutil
@@ -11,7 +14,7 @@ import subprocess
 import time
 import urllib.request
 from pathlib import Path
-from typing import Any, Callable, Self
+from typing import Any, Callable, Iterator, Self
 
 HOST = "127.0.0.1"
 START_TIMEOUT_S = 60
@@ -60,17 +63,21 @@ def http(address: str, path: str, body: bytes | None = None, timeout_s: float = 
 class Processes:
     """Child processes, each in its own process group, with a log file for its output."""
 
+    # Calls the function that starts a process. See flushing_through().
+    runner: Callable[[Callable[[], Any]], Any] = operator.call
+
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.started: list[tuple[str, subprocess.Popen[bytes]]] = []
 
     def start(self, label: str, arguments: list[Any], **options: Any) -> subprocess.Popen[bytes]:
         with open(self.directory / f"{label}.log", "wb") as log:
-            process = subprocess.Popen(  # pylint: disable=consider-using-with
+            process: subprocess.Popen[bytes] = Processes.runner(functools.partial(
+                subprocess.Popen,
                 # The kernel kills the child when this process dies.
                 ["setpriv", "--pdeathsig", "KILL", "--", *map(str, arguments)], stdout=log,
                 stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, start_new_session=True,
-                **options)
+                **options))
         self.started.append((label, process))
         return process
 
@@ -112,6 +119,16 @@ class Processes:
                 pass
             process.wait()
         self.started.clear()
+
+
+@contextlib.contextmanager
+def flushing_through(runner: Callable[[Callable[[], Any]], Any]) -> Iterator[None]:
+    """During a `with` block, starts all servers through the run() of a SlowDisk."""
+    before, Processes.runner = Processes.runner, runner
+    try:
+        yield
+    finally:
+        Processes.runner = before
 
 
 class Server:

@@ -1,4 +1,4 @@
-"""The rows for sequences and Redis counters."""
+"""The rows for sequences, timestamps and Redis counters."""
 
 import json
 import random
@@ -85,6 +85,18 @@ NEW.pipeline("counter: pipeline of INCR with GET", Redis,
              lambda run, i: f"{'GET' if i % 2 else 'INCR'} counter:{run.name}:{i // 2 % 37}", REDIS)
 NEW.pipeline("counter: pipeline of SET", Redis,
              lambda run, i: f"SET counter:{run.name}:{i} {i + 1}", REDIS)
+
+NEW.requests("timestamp: take", Http, lambda *_: "POST /timestamp", distinct=True)
+NEW.requests("timestamp: take", Redis, lambda *_: "TICKET.TIMESTAMP", distinct=True)
+NEW.requests("timestamp: take at a follower", Http, lambda *_: "POST /timestamp", distinct=True,
+             at_follower=True)
+NEW.requests("timestamp: take a range", Http, lambda *_: "POST /timestamp?count=1000",
+             distinct=True)
+NEW.command("timestamp: take", lambda *_: "timestamp --count 2", shows="-")
+NEW.pipeline("timestamp: pipeline", Http, lambda *_: "POST /timestamp", distinct=True)
+NEW.pipeline("timestamp: pipeline", Redis, lambda *_: "TICKET.TIMESTAMP", distinct=True)
+NEW.pipeline("timestamp: pipeline at a follower", Redis, lambda *_: "TICKET.TIMESTAMP",
+             distinct=True, at_follower=True)
 
 
 @NEW.row("sequence: take a range", Http.interface, size=(1_000_000, "numbers"))

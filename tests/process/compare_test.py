@@ -3,6 +3,7 @@
 """The parts of bench/compare and bench/cost that their smoke tests do not reach."""
 
 import importlib
+import re
 import subprocess
 import sys
 
@@ -13,6 +14,17 @@ from support.packages import require
 sys.path.append(str(ROOT / "bench"))
 databases = importlib.import_module("databases")
 postgresql = importlib.import_module("postgresql")
+slow_disk = importlib.import_module("slow_disk")
+
+# Prints the shortest time that each kind of call takes, in seconds.
+TIME_CALLS = """
+import os, timeit
+plain, synchronous = (os.open("file", os.O_RDWR | os.O_CREAT | each) for each in (0, os.O_DSYNC))
+among_synchronous = os.dup2(plain, synchronous - 1)
+for call in ("os.fsync(plain)", "os.fdatasync(plain)", "os.pwrite(synchronous, b'x', 0)",
+             "os.write(plain, b'x')", "os.write(among_synchronous, b'x')"):
+    print(min(timeit.repeat(call, number=1, repeat=3, globals=globals())))
+"""
 
 
 class Compare(ProcessTest):
@@ -64,6 +76,41 @@ class Compare(ProcessTest):
         counts = self.failovers("redis-server")
         self.assertNotIn(0, counts["redis-server, INCR, replica"])
         self.assertEqual([0, 0], counts["redis-server, INCR and WAIT, replica"])
+
+    def test_a_slow_disk_delays_each_kind_of_flush_and_no_other_write(self):
+        directory, delay_s = self.new_cluster().directory, 0.1
+        with slow_disk.SlowDisk(delay_s) as disk:
+            said = disk.run(lambda: subprocess.check_output([sys.executable, "-c", TIME_CALLS],
+                                                            cwd=directory))
+            self.assertEqual(9, disk.flushes())
+        self.assertEqual([True, True, True, False, False],
+                         [float(each) >= delay_s for each in said.split()], said)
+
+    def test_timestamps_are_compared_on_both_disks_and_sequences_wait_for_the_slow_one(self):
+        directory = self.new_cluster().directory / "timestamps"
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/compare", "--timestamps", "--only", "ticketd",
+             "--rounds", "1", "--seconds", "0.2", "--clients", "1", "--ticketd", TICKETD,
+             "--directory", directory], capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertEqual([], list(directory.iterdir()))
+        rows = re.findall(r"(?m)^\| ticketd, (\w+).*\| ([\d,]+) \(.*\) \| [\d.]+ \|$", done.stdout)
+        self.assertEqual(10, len(rows), done.stdout)
+        slow = [int(rate.replace(",", "")) for kind, rate in rows[5:] if kind == "sequence"]
+        self.assertLess(max(slow), 1000)
+
+    def test_cost_shows_that_timestamps_flush_less_than_a_sequence(self):
+        done = subprocess.run(
+            [sys.executable, "-B", ROOT / "bench/cost", "--only", "timestamps", "--rounds", "1",
+             "--seconds", "1", "--ticketd", TICKETD,
+             "--directory", self.new_cluster().directory / "cost"],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        loaded, _, _, stalled, _ = [
+            list(map(float, row)) for row in
+            re.findall(r"(?m)\| ([\d.]+) \(\S+\) \| ([\d.]+) \(\S+\) \|$", done.stdout)]
+        self.assertLess(loaded[0], loaded[1])
+        self.assertGreaterEqual(stalled[1], 390)
 
     def test_cost_fills_a_series_and_restarts_and_damages_the_leader(self):
         directory = self.new_cluster().directory / "cost"
