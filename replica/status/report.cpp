@@ -213,7 +213,9 @@ void Report::expire(raft::Time now) {
   const auto view = behind || alone || !peers_.last_contact() ? ClusterTraffic::View::kBehind
                     : peers_.leader()                         ? ClusterTraffic::View::kUpToDate
                                                               : ClusterTraffic::View::kNoLeader;
-  traffic_.count(now, view, services_.tickets_applied(), std::move(all));
+  // Timestamps are not in the log, so only the leader can count them. The status shows its counts.
+  const std::uint64_t tickets = services_.tickets_applied() + services_.timestamps.issued();
+  traffic_.count(now, view, tickets, std::move(all));
 }
 
 }  // namespace ticketd::replica

@@ -36,6 +36,8 @@ Answer answer_in(const services::LeaderReply& reply, std::uint64_t count);
 class Timestamps final : public services::Service, public Api {
  public:
   void take(const Request& request, Done done) override;
+  /// Counts the timestamps that this member has issued as the leader.
+  std::uint64_t issued() const { return issuer_->issued(); }
 
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
