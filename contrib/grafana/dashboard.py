@@ -39,7 +39,9 @@ ROWS: dict[str, list[Panel]] = {
     "Now": [
         Panel("Leader", "none", {"{{instance}}": f"{gauge('ticketd_is_leader')} == 1"}, "stat"),
         Panel("Ready nodes", "none", {"ready": f"sum({gauge('ticketd_ready')})"}, "stat"),
-        Panel("Issued numbers", "ops", {"numbers": rate("ticketd_tickets_total")}, "stat"),
+        Panel("Issued numbers", "ops",
+              {"numbers": rate("ticketd_tickets_total"),
+               "timestamps": rate("ticketd_timestamps_issued_total")}, "stat"),
         Panel("Latency of takes, p99", "s",
               {"takes": quantile(0.99, "ticketd_request_duration_seconds")}, "stat"),
         Panel("Lowest free space", "bytes",

@@ -68,7 +68,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Series will fill the database within 90 days: raise --db-size, and check that the disk has room"}
       - alert: TicketdSlow
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(ticketd_request_duration_seconds_bucket{operation=~"take|series_take"}[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(ticketd_request_duration_seconds_bucket{operation=~"take|series_take|timestamp"}[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "1 % of the requests for numbers take longer than 250 ms"}
@@ -82,6 +82,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}
+      - alert: TicketdTimestampsAhead
+        expr: max by (job) (ticketd_timestamps_ahead_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Timestamps are more than a minute ahead of the clock, and could repeat if all data is lost: check the clocks"}
       - alert: TicketdFenced
         # Also fires if only the series have stopped, while the nodes are ready.
         expr: max by (job) (ticketd_fenced) > 0

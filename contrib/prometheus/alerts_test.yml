@@ -298,6 +298,17 @@ tests:
       - eval_time: 45m
         alertname: TicketdClockWrong
         exp_alerts: [{exp_labels: {job: t, instance: a, severity: warning}, exp_annotations: {summary: "The machine's clock differs from the other voters' clocks: set it, and turn on NTP"}}]
+  # Timestamps are a minute ahead, and then ten. The time catches up. Only one alert fires.
+  - interval: 1m
+    input_series:
+      - {series: 'ticketd_timestamps_ahead_seconds{job="t",instance="a"}', values: '60x4 600-60x10 0x5'}
+      - {series: 'ticketd_timestamps_ahead_seconds{job="t",instance="b"}', values: '60x4 600-60x10 0x5'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TicketdTimestampsAhead, exp_alerts: []}
+      - eval_time: 7m
+        alertname: TicketdTimestampsAhead
+        exp_alerts: [{exp_labels: {job: t, severity: warning}, exp_annotations: {summary: "Timestamps are more than a minute ahead of the clock, and could repeat if all data is lost: check the clocks"}}]
+      - {eval_time: 15m, alertname: TicketdTimestampsAhead, exp_alerts: []}
   # The cluster meets a copy after 20 minutes, and is kept after 40. The copy stops after an hour.
   - interval: 5m
     input_series:

@@ -8,6 +8,6 @@ configure_file(assets.cpp.in assets.cpp @ONLY)
 
 ticketd_library(status COLD GROUP cli_options
   SOURCES chart.cpp health.cpp html.cpp locks.cpp page.cpp round_trips.cpp sequences.cpp series.cpp
-          service_parts.cpp tls_steps.cpp units.cpp view.cpp warnings.cpp
+          service_parts.cpp timestamps.cpp tls_steps.cpp units.cpp view.cpp warnings.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp
-  LINKS net tls ticket series raft metrics base)
+  LINKS net tls ticket series timestamp raft metrics base)

@@ -3,6 +3,7 @@
 #include "base/text/format.h"
 #include "server/status/locks.h"
 #include "server/status/series.h"
+#include "server/status/timestamps.h"
 #include "server/status/units.h"
 
 namespace ticketd::status {
@@ -24,7 +25,7 @@ std::string tree_summary(const net::StatusReply& node) {
 }  // namespace
 
 std::vector<ServicePart> service_parts() {
-  return {{"tree", tree_json, tree_summary}, locks_part(), series_part()};
+  return {{"tree", tree_json, tree_summary}, locks_part(), series_part(), timestamps_part()};
 }
 
 }  // namespace ticketd::status

@@ -12,6 +12,7 @@
 #include "server/status/health.h"
 #include "server/status/sequences.h"
 #include "server/status/series.h"
+#include "server/status/timestamps.h"
 #include "server/status/units.h"
 
 namespace ticketd::status {
@@ -241,8 +242,8 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                 access_note(members), counters_note(members), log_format_note(view)});
   for (std::string& note : sequence_notes(view)) notes.push_back(std::move(note));
   notes.insert(notes.end(),
-               {behind_note(view.node), shut_note(view.node), open_pause_note(view.node),
-                range_note(view.node), growth_note(view.node, now_s),
+               {timestamps_note(view.node), behind_note(view.node), shut_note(view.node),
+                open_pause_note(view.node), range_note(view.node), growth_note(view.node, now_s),
                 backup_note(last_backup_s(view.node), now_s)});
   std::erase(notes, "");
   std::erase(notes, health_of(view).sentence);
