@@ -22,6 +22,7 @@ ticketd_test(http GROUP protocol
     server_pipelining_test.cpp
     server_robustness_test.cpp
     server_routes_test.cpp
+    server_timestamps_test.cpp
     target_test.cpp
     ticket_answers_test.cpp
     ticket_requests_test.cpp

@@ -177,6 +177,12 @@ void check_operation(const Route& route, Method method, std::set<std::string>& n
   CHECK(names.insert(operation["operationId"]).second);
   if (route.path.starts_with("/lock")) return check_lock_operation(route, operation);
   if (route.path.starts_with("/series")) return check_series_operation(route, operation);
+  if (route.path == "/timestamp") {
+    const std::set<std::string> expected{"200", "400", "401", "403", "409", "503"};
+    CHECK(difference(statuses_of(operation), expected) == "");
+    CHECK(parameter(operation, "query", "count")["schema"]["maximum"] == timestamp::kCountMax);
+    return;
+  }
   const Json& responses = operation["responses"];
   const TicketRoute* tickets = ticket_route(route);
   const bool asks = tickets != nullptr;

@@ -10,14 +10,17 @@
 #include "http/routes/monitor.h"
 #include "http/routes/series.h"
 #include "http/routes/tickets.h"
+#include "http/routes/timestamps.h"
 #include "services/lock/locks.h"
 #include "services/series/series.h"
 #include "tests/http/server_fixture.h"
+#include "tests/services/fake_timestamps.h"
 
 namespace ticketd::http {
 
 inline const std::vector<Route>& all_routes() {
   static FakeService service;
+  static timestamp::testing::FakeTimestamps timestamps;
   static FakeMonitor monitor;
   static lock::Locks locks({});
   static series::Series all_series({});
@@ -26,6 +29,7 @@ inline const std::vector<Route>& all_routes() {
     for (Route& route : monitor_routes(monitor)) all.push_back(std::move(route));
     for (Route& route : lock_routes(locks)) all.push_back(std::move(route));
     for (Route& route : series_routes(all_series)) all.push_back(std::move(route));
+    all.push_back(timestamp_route(timestamps));
     return all;
   }();
   return routes;

@@ -131,6 +131,8 @@ LIMITS = [
     (redis_limit("arguments of `redis.call`"), lambda n: script(PASS_ARGUMENTS, n)),
     (redis_limit("the reply of a script"), lambda n: script(REPLY, n, text(12000))),
     (redis_limit("the reply of a script", nth=1), lambda n: script(NEST, n)),
+    (redis_limit("timestamps in one request"), lambda n: [("TICKET.TIMESTAMP", "COUNT", n)]),
+    (http_limit("timestamps in one request"), lambda n: http(f"POST /timestamp?count={n}")),
     (http_limit("request line"), http_head_of_bytes),
     (http_limit("body"), lambda n: http("POST /seq/s", text(n)),
      lambda n: http("POST /seq/", "key=s".ljust(n, "&"))),

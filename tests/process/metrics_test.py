@@ -112,6 +112,7 @@ class Metrics(ProcessTest):
         node = self.cluster.followers()[0]
         before = series(node)
         for protocol, operation in (("http", "list"), ("http", "delete"), ("redis", "take"),
+                                    ("http", "timestamp"), ("redis", "timestamp"),
                                     ("zookeeper", "write")):
             for outcome in ("done", "replayed", "refused", "not_done", "unknown"):
                 labels = {"protocol": protocol, "operation": operation, "outcome": outcome}
@@ -183,6 +184,12 @@ class Metrics(ProcessTest):
             self.assertLess(0, heard[("ticketd_peer_sent_bytes_total", ("peer", peer))])
             self.assertLess(0, heard[("ticketd_peer_round_trip_seconds_count", ("peer", peer))])
         self.assertLess(0, heard[("ticketd_journal_flush_duration_seconds_count",)])
+
+    def test_the_leader_counts_the_timestamps_that_it_issues(self):
+        before = value(self.leader, "ticketd_timestamps_issued_total")
+        curl("-X", "POST", self.leader.url + "timestamp?count=42")
+        self.assertEqual(before + 42, value(self.leader, "ticketd_timestamps_issued_total"))
+        self.assertEqual(0, value(self.leader, "ticketd_timestamps_ahead_seconds"))
 
     def test_a_follower_shows_the_same_distances_in_its_metrics_and_its_status(self):
         node = self.cluster.followers()[0]

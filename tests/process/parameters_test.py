@@ -141,9 +141,9 @@ class EveryRoute(ProcessTest):
                     self.expect_refusal(route, name, body=filled(template, name).encode())
         self.assert_none_dropped()
 
-    def test_sequences_locks_and_series_refuse_an_unknown_parameter(self):
+    def test_sequences_timestamps_locks_and_series_refuse_an_unknown_parameter(self):
         for route in self.routes:
-            if re.match("/$|/seq|/lock|/series", route.path):
+            if re.match("/$|/seq|/timestamp|/lock|/series", route.path):
                 self.expect_refusal(route, "ttl", query="ttl=600")
             if re.match("/lock|/series|/seq/$", route.path):
                 for body in (b"ttl=600", b'{"ttl":600}', b'{"ttl":null}'):

@@ -65,6 +65,8 @@ CASES = {
         Case("sequence-used-up", "POST /seq/end", "TICKET end"),
         Case("sequence-ahead", "PUT /seq/counter 1", "SET counter 1"),
         Case("sequence-behind", "POST /seq/b?highest=99", "TICKET b HIGHEST 99"),
+        Case("sequence-behind", f"POST /timestamp?highest={2**60}",
+             f"TICKET.TIMESTAMP HIGHEST {2**60}"),
         Case("key-reused", "POST /seq/b Idempotency-Key: k", "TICKET b IDEMPOTENT k"),
         Case("keys-full", "POST /seq/b Idempotency-Key: new", "TICKET b IDEMPOTENT new"),
         Case("delete-disabled", "DELETE /seq/counter", "DEL counter"),

@@ -19,7 +19,7 @@ from support.zookeeper_wire import Client as ZookeeperClient
 # ANY means that any permission will do. The test fails if a route or a command is missing.
 ANY = "any"
 ROUTES = {
-    "POST /": "take", "PUT /": "advance",
+    "POST /": "take", "PUT /": "advance", "POST /timestamp": "take",
     "POST /seq/{key}": "take", "GET /seq/{key}": "read", "HEAD /seq/{key}": "read",
     "PUT /seq/{key}": "advance", "DELETE /seq/{key}": "delete",
     "GET /seq/": "read", "HEAD /seq/": "read", "POST /seq/": "read",
@@ -44,6 +44,7 @@ ROUTES = {
 }
 COMMANDS = {
     "TICKET": "take", "TICKET a": "take", "TICKET.GET a": "read", "TICKET.MGET a b": "read",
+    "TICKET.TIMESTAMP": "take",
     "SERIES.CREATE a": "take", "SERIES.TAKE a b": "take", "SERIES.GET a b": "read",
     "SERIES.VOID a b c": "take", "SERIES.GETNUMBER a 1": "read", "SERIES.VOIDNUMBER a 1 c": "take",
     "SERIES.REFORMAT a FORMAT A{number}": "advance", "SERIES.CLOSE a LAST 9": "advance",

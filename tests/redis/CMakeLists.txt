@@ -16,6 +16,7 @@ ticketd_test(redis GROUP redis
     server_pipelining_test.cpp
     server_services_test.cpp
     server_tickets_test.cpp
+    server_timestamps_test.cpp
     server_transactions_test.cpp
   LINKS redis lock io ticket rapidcheck::rapidcheck)
 

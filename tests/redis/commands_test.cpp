@@ -26,9 +26,8 @@ TEST_CASE("the command table has each name and each id only once") {
     CAPTURE(command.name);
     CHECK(equals_ignoring_case(command.name, command.name));
     CHECK(names.emplace(command.name).second);
-    CHECK((command.counted != nullptr
-               ? command.id == CommandId::kOfSeries
-               : ids.insert(command.id).second || command.id == CommandId::kOfCounters));
+    CHECK((ids.insert(command.id).second || command.id == CommandId::kOfSeries ||
+           command.id == CommandId::kOfCounters));
     CHECK(command.least >= 1);
     CHECK(command.least <= command.most);
     CHECK((command.keys == Command::Keys::kNone || command.most > 1));

@@ -17,6 +17,7 @@
 #include "services/series/encoding.h"
 #include "services/ticket/command.h"
 #include "services/ticket/import.h"
+#include "services/timestamp/state_machine.h"
 
 namespace ticketd::server {
 namespace {
@@ -57,6 +58,10 @@ net::Call of_series(const series::Request& request) {
   return net::ServiceCall{series::kServiceNumber, series::encode(request), 0};
 }
 
+net::Call of_timestamps() {
+  return net::ServiceCall{timestamp::kServiceNumber, timestamp::encode_number(1), 0};
+}
+
 const std::vector<std::pair<Permission, net::Call>>& calls() {
   static const std::vector<std::pair<Permission, net::Call>> kCalls{
       {Permission::kTake, of_series(series::Take{"a", "b"})},
@@ -83,6 +88,7 @@ const std::vector<std::pair<Permission, net::Call>>& calls() {
       {Permission::kAdmin, of_series(series::BeginRecoveryPause{})},
       {Permission::kAdmin, of_series(series::AwaitNumbers{"a"})},
       {Permission::kTake, change(ticket::Kind::kTake)},
+      {Permission::kTake, of_timestamps()},
       {Permission::kAdvance, change(ticket::Kind::kAdvance)},
       {Permission::kAdvance, import_of({{"a", 7}, {"b", 8}})},
       {Permission::kDelete, change(ticket::Kind::kRemove)},
@@ -105,6 +111,12 @@ const std::vector<std::pair<Permission, net::Call>>& calls() {
       {Permission::kAdmin, net::ServiceCall{ticket::kCommandType, "no import", 0}},
       {Permission::kAdmin, net::BackupCall{}}};
   return kCalls;
+}
+
+TEST_CASE("a call for timestamps needs take for all names") {
+  CHECK(User("take:orders*").ask(of_timestamps()) ==
+        "user web may not take timestamps, which need `take` without names: see the nodes' "
+        "--access file");
 }
 
 TEST_CASE("each call requires exactly one permission") {

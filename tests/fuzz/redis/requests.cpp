@@ -24,6 +24,7 @@
 #include "redis/transaction.h"
 #include "services/lock/draft.h"
 #include "services/lock/encoding.h"
+#include "services/timestamp/request.h"
 
 namespace ticketd::redis {
 namespace {
@@ -71,7 +72,9 @@ std::string understood(const Command& command, Arguments arguments) {
     access::Principal principal(guard, "127.0.0.1");
     const ParsedCall call = command.parse_call(arguments, principal);
     const std::size_t takes_max = command.name == kBatchCommand ? arguments.size() / 2 - 1 : 0;
-    const std::size_t bytes_max = 4096 + 1024 * takes_max;
+    const std::size_t bytes_max = command.id == CommandId::kTicketTimestamp
+                                      ? timestamp::kCountMax * kReplyBytes
+                                      : 4096 + 1024 * takes_max;
     ENSURE(call ? (*call)->bytes_at_most <= bytes_max : call.error().message.starts_with("ERR "));
   }
   if (command.id == CommandId::kRaftAddVoter || command.id == CommandId::kRaftRemoveServer) {

@@ -51,6 +51,7 @@ REQUESTS = [
     Http("PUT /", body="0", status=409, needs=LEADER | SPACE),
     Http("PUT /seq/<new>", body="2000000", needs=LEADER | SPACE),
     Http("DELETE /seq/<new>", status=404, needs=LEADER | SPACE),
+    Http("POST /timestamp", needs=LEADER),
     Http("GET /seq/a", needs=LEADER),
     Http("GET /seq/a?at_least=0", needs=LEADER),
     Http("GET /seq/?key=a", needs=LEADER),
@@ -99,6 +100,7 @@ REQUESTS = [
     Redis("TICKET.GET a", needs=LEADER),
     Redis("TICKET a; TICKET.GET a", needs=LEADER),
     Redis("TICKET.MGET a b", needs=LEADER),
+    Redis("TICKET.TIMESTAMP", needs=LEADER),
     # Keys that begin with "n" are counters. They never expire, so EXPIRE does nothing.
     Redis("INCR n", needs=LEADER | SPACE),
     Redis("INCRBY n 2", needs=LEADER | SPACE),
