@@ -33,6 +33,15 @@ Refusal behind(std::uint64_t first) {
                     first)};
 }
 
+/// A leader of the last release accepts no call to this service. Ask it anyway, because this member
+/// may only be catching up. A member without a log has the oldest format.
+Answer explained(Answer answer, raft::LogFormat format) {
+  const auto* refusal = std::get_if<Refusal>(&answer);
+  const bool is_old = format > raft::kOldestLogFormat && format < raft::kTimestampsSince;
+  if (!is_old || refusal == nullptr || refusal->why != Reason::kNoLeader) return answer;
+  return Refusal{Reason::kBusy, std::string(services::kNeedsNewerFormat)};
+}
+
 }  // namespace
 
 Answer answer_in(const services::LeaderReply& reply, std::uint64_t count) {
@@ -48,10 +57,6 @@ void Timestamps::take(const Request& request, Done done) {
   ENSURE(request.count >= 1 && request.count <= kCountMax);
   if (host_->life() == services::Life::kEnded) {
     return done(Refusal{Reason::kNoLeader, "this node is shutting down"});
-  }
-  // A leader of the last release would not know this service.
-  if (host_->log_format() < raft::kTimestampsSince) {
-    return done(Refusal{Reason::kBusy, std::string(services::kNeedsNewerFormat)});
   }
   if (waiting_ >= kWaitingMax) {
     return done(Refusal{Reason::kBusy, "too many pending requests; try again"});
@@ -71,7 +76,7 @@ void Timestamps::send_batches() {
     const auto replied = [this, call = first_call_ + sent_++](const services::LeaderReply& reply) {
       if (call < first_call_) return;
       Batch& asked = batches_[call - first_call_];
-      asked.answer = answer_in(reply, asked.count);
+      asked.answer = explained(answer_in(reply, asked.count), host_->log_format());
       answer_batches();
     };
     const raft::Micros left = batch.deadline - std::min(batch.deadline, host_->now());
