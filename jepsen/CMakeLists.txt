@@ -22,6 +22,7 @@ ticketd_library(jepsen COLD PARTS 2
           ticket/cross_check.cpp ticket/fast_checker.cpp ticket/general_checker.cpp
           ticket/http_answer.cpp ticket/node_client.cpp ticket/plugin.cpp ticket/redis_answer.cpp
           ticket/requests.cpp ticket/state_set.cpp ticket/workload.cpp
+          timestamp/check.cpp timestamp/plugin.cpp timestamp/protocols.cpp timestamp/workload.cpp
           tree/check.cpp tree/clients.cpp tree/copy_client.cpp tree/data_checker.cpp
           tree/lock_checker.cpp tree/lock_client.cpp tree/message.cpp tree/order_checker.cpp
           tree/order_client.cpp tree/plugin.cpp tree/presence_checker.cpp tree/session.cpp

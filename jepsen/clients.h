@@ -6,9 +6,12 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <future>
+#include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/random.h"
 #include "base/result.h"
 #include "jepsen/cluster/cluster.h"
 #include "jepsen/history/step_recorder.h"
@@ -56,6 +59,9 @@ class Clients {
   virtual Status check_history(RunResult& result) = 0;
 };
 
+/// Returns true with the probability `share`. Use this in Clients::cut().
+bool is_in_share(double share, Random& random);
+
 /// Base class of clients that record a StepHistory, which their plug-in then checks.
 class StepClients : public Clients {
  public:
@@ -75,12 +81,21 @@ class StepClients : public Clients {
   void count(EventType outcome) {
     ++(outcome == EventType::kOk ? ok_ : outcome == EventType::kFail ? failed_ : unknown_);
   }
+  /// Runs `work` on a new thread in the clients' network.
+  std::future<void> launch(std::function<void()> work);
+  /// Adds a message to failures(), which keeps the first few. Thread-safe.
+  void add_failure(std::string message);
+  /// Requires that all threads have ended.
+  const std::vector<std::string>& failures() const { return failures_; }
 
  private:
   const Plugin& plugin_;
   const std::filesystem::path file_;
+  const std::function<Status()> enter_clients_network_;
   StepRecorder recorder_;
   std::atomic<std::uint64_t> ok_ = 0, failed_ = 0, unknown_ = 0;
+  std::mutex failures_mutex_;
+  std::vector<std::string> failures_;
 };
 
 }  // namespace ticketd::jepsen

@@ -5,6 +5,7 @@
 #include "jepsen/lock/plugin.h"
 #include "jepsen/series/plugin.h"
 #include "jepsen/ticket/plugin.h"
+#include "jepsen/timestamp/plugin.h"
 #include "jepsen/tree/plugin.h"
 
 namespace ticketd::jepsen {
@@ -15,6 +16,8 @@ Plugins make_plugins() {
   plugins.push_back(tree::make_plugin());
   plugins.push_back(lock::make_plugin());
   plugins.push_back(series::make_plugin());
+  // The last clients start first, so these also see the upgrade that begins the series' workload.
+  plugins.push_back(timestamp::make_plugin());
   return plugins;
 }
 

@@ -97,8 +97,12 @@ struct Step {
   std::int64_t created = kMissing, modified = kMissing, version = kMissing;
   std::vector<std::string> names;
 
-  /// The fencing number of a lock client, or a number of a series.
+  /// The fencing number of a lock client, a number of a series, or a timestamp.
   std::int64_t number = kMissing;
+  /// The parameters of a request for timestamps.
+  std::int64_t count = kMissing, highest = kMissing;
+  /// The client's time of day when it got the answer, in microseconds since 1970.
+  std::int64_t clock_us = kMissing;
   /// The day of the month and the fingerprint of a document (jepsen/series/history.h).
   std::int64_t day = kMissing, fingerprint = kMissing;
   std::vector<BatchTake> takes{};

@@ -209,10 +209,8 @@ void Workload::abandon() {
 }
 
 void Workload::cut(double share) {
-  constexpr std::uint64_t kParts = 1'000'000;
-  const auto part = static_cast<std::uint64_t>(share * static_cast<double>(kParts));
   for (const auto& client : clients_) {
-    if (random_.chance(part, kParts)) client->cut();
+    if (is_in_share(share, random_)) client->cut();
   }
 }
 

@@ -124,6 +124,26 @@ std::string clock_jump(FaultContext& context) {
   return node_names(nodes);
 }
 
+/// Sets the time of day back on these nodes, and a little later forward. Their clocks agree with
+/// each other throughout. Healing sets them back again.
+std::string swing_clocks(FaultContext& context, const Nodes& nodes) {
+  // Voters would not outvote a difference of a few seconds.
+  const std::chrono::minutes back(context.random.between(1, 6'000)),
+      ahead(context.random.between(1, 6'000));
+  for (const std::uint32_t node : nodes) context.cluster.shim(node)->jump_real(-back);
+  std::this_thread::sleep_for(context.election_timeout);
+  for (const std::uint32_t node : nodes) context.cluster.shim(node)->jump_real(back + ahead);
+  return formatted("{}; {} min behind, then {} min ahead", node_names(nodes), back.count(),
+                   ahead.count());
+}
+
+std::string clock_leader(FaultContext& context) {
+  if (context.cluster.size() < 3) return "skipped: no majority would outvote the leader";
+  return swing_clocks(context, leader(context));
+}
+
+std::string clock_all(FaultContext& context) { return swing_clocks(context, all_nodes(context)); }
+
 std::string clock_strobe(FaultContext& context) {
   const Nodes nodes = random_nodes(context);
   const milliseconds period(context.random.between(1, 300));
@@ -161,6 +181,10 @@ const std::vector<Nemesis>& machine_nemeses() {
       {"bit-rot", "A file of a stopped node is corrupted.", false, bit_rot, true},
       {"damage", "A file of a running node is corrupted.", false, damage, true},
       {"clock-jump", "Clocks jump to a wrong time.", false, clock_jump, true},
+      {"clock-leader", "The leader's time of day jumps back, and then ahead.", false, clock_leader,
+       true},
+      {"clock-all", "The time of day jumps back on all nodes, and then ahead.", false, clock_all,
+       true},
       {"clock-strobe", "Clocks jump back and forth.", false, clock_strobe, true},
       {"clock-drift", "Clocks run too slow or too fast.", false, clock_drift, true},
       {"bad-repair", "A node gets a bad disk or too little processor time during its repair.",

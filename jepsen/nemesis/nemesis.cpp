@@ -212,14 +212,37 @@ std::string cut_clients(FaultContext& context) {
   return "half of the clients";
 }
 
+void hand_over(FaultContext& context, std::uint32_t from, std::uint32_t to) {
+  static_cast<void>(context.cluster.command(
+      {"transfer", std::to_string(to), "--peer", to_string(context.cluster.peer(from))},
+      milliseconds(2000)));
+}
+
 std::string transfer(FaultContext& context) {
   const Nodes from = leader(context);
   Nodes to = all_except(context, from);
   if (to.empty()) to = from;
-  static_cast<void>(context.cluster.command({"transfer", std::to_string(to.front()), "--peer",
-                                             to_string(context.cluster.peer(from.front()))},
-                                            milliseconds(2000)));
+  hand_over(context, from.front(), to.front());
   return formatted("{} to {}", node_names(from), node_names({to.front()}));
+}
+
+/// Freezes the leader until a successor has served, and then lets it lead again at once. It must
+/// not use anything that it remembers from its earlier term.
+std::string reelect_leader(FaultContext& context) {
+  Cluster& cluster = context.cluster;
+  if (cluster.size() < 3) return "skipped: the other nodes cannot elect a leader";
+  const std::uint32_t first = leader(context).front();
+  std::uint32_t successor = 0;
+  cluster.pause(first);
+  wait_until(4 * context.election_timeout, [&] {
+    successor = cluster.leader(context.election_timeout);
+    return successor != 0;
+  });
+  std::this_thread::sleep_for(milliseconds(context.random.between(100, 400)));
+  cluster.resume(first);
+  if (successor == 0) return node_names({first}) + ", which had no successor";
+  hand_over(context, successor, first);
+  return formatted("{} to {} and back", node_names({first}), node_names({successor}));
 }
 
 /// Wipes a node's data, and lets the node join again under the same id with --replace.
@@ -353,6 +376,8 @@ const std::vector<Nemesis>& all_nemeses() {
       {"pause-minority", "A minority of the nodes freezes.", false, pause<minority>},
       {"pause-all", "All nodes freeze.", false, pause<shuffled_nodes>},
       {"transfer", "The leader is asked to hand over.", false, transfer},
+      {"reelect-leader", "The leader freezes until it is replaced, and then leads again.", false,
+       reelect_leader},
       {"cut-clients", "Half of the clients lose their connections.", false, cut_clients},
       {"replace", "A node loses its data, and joins again.", false, replace<random_node>},
       {"replace-leader", "The leader loses its data, and joins again.", false, replace<leader>},

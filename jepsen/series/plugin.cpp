@@ -79,9 +79,7 @@ class SeriesPlugin : public Plugin {
       if (name != kRecover && name != kRestore && name != kReturn) {
         return Error{formatted("unknown disaster {}; choose from: recover, restore, return", name)};
       }
-      if (given("--workload") != "series") {
-        return Error{"--disasters needs --workload series, because the others would lose data"};
-      }
+      if (Status safe = validate_workloads_of_disasters(); !safe.ok()) return safe;
       if (name != kRestore && (given("--nodes") == "1" || given("--nodes") == "2")) {
         return Error{formatted("the disaster {} needs at least three nodes", name)};
       }
@@ -100,6 +98,18 @@ class SeriesPlugin : public Plugin {
   }
 
  private:
+  Status validate_workloads_of_disasters() const {
+    const std::string workloads = given("--workload"), faults = "," + given("--nemesis") + ",";
+    if (workloads == "series") return {};
+    if (workloads != "series,timestamps" && workloads != "timestamps,series") {
+      return Error{
+          "--disasters needs --workload series or series,timestamps, because the others would "
+          "lose data"};
+    }
+    if (!faults.contains(",clock-") && !faults.contains(",all,")) return {};
+    return Error{"timestamps survive --disasters only with right clocks: choose no clock faults"};
+  }
+
   /// Returns the values of an option of `run`, separated by commas.
   std::string given(const std::string& option) const {
     std::string values;

@@ -17,7 +17,6 @@ namespace {
 constexpr std::uint32_t kSeriesClients = 6;
 /// New periods begin all the time, also in the time that a recovery loses.
 constexpr std::uint64_t kReferencesPerPeriod = 200;
-constexpr std::size_t kMessagesMax = 10;
 
 std::int64_t period_of(std::uint64_t reference) {
   return static_cast<std::int64_t>(reference / kReferencesPerPeriod);
@@ -249,7 +248,6 @@ class Workload::Client {
 
 Workload::Workload(const Plugin& plugin, const ClientSetup& setup)
     : StepClients(plugin, setup),
-      enter_network_(setup.enter_network),
       middle_(setup.begin + setup.options.time / 2),
       random_(setup.options.seed),
       fenced_answers_(setup.cluster.size()) {
@@ -263,13 +261,6 @@ Workload::~Workload() {
   threads_.clear();  // the destructor of each future waits for its thread
 }
 
-std::future<void> Workload::launch(std::function<void()> work) {
-  return std::async(std::launch::async, [this, work = std::move(work)] {
-    const Status entered = enter_network_();
-    entered ? work() : add_failure(entered.error().message);
-  });
-}
-
 Status Workload::start(std::chrono::milliseconds /*timeout*/) {
   for (const auto& client : clients_) threads_.push_back(launch([&client] { client->run(); }));
   return {};
@@ -279,14 +270,12 @@ std::vector<std::string> Workload::finish(std::chrono::milliseconds timeout) {
   threads_.clear();
   const auto deadline = Client::Clock::now() + timeout;
   if (is_declared_) launch([&] { clients_.front()->read_all_registers(deadline); }).wait();
-  return failures_;
+  return failures();
 }
 
 void Workload::cut(double share) {
-  constexpr std::uint64_t kParts = 1'000'000;
-  const auto part = static_cast<std::uint64_t>(share * static_cast<double>(kParts));
   for (const auto& client : clients_) {
-    if (random_.chance(part, kParts)) client->cut();
+    if (is_in_share(share, random_)) client->cut();
   }
 }
 
@@ -337,11 +326,6 @@ std::string Workload::stored_list(bool dated) const {
 
 void Workload::wait_for_answers() {
   for (const auto& client : clients_) client->wait_for_answer();
-}
-
-void Workload::add_failure(std::string message) {
-  const std::lock_guard guard(mutex_);
-  if (failures_.size() < kMessagesMax) failures_.push_back(std::move(message));
 }
 
 }  // namespace ticketd::jepsen::series

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <future>
 #include <map>
 #include <memory>
@@ -53,19 +52,14 @@ class Workload : public StepClients {
   bool has_batches() const { return has_http_batch_ && has_redis_batch_; }
   /// Waits until the clients have finished their current requests, and stored the answers.
   void wait_for_answers();
-  /// Adds a message to the result of finish(). Thread-safe.
-  void add_failure(std::string message);
 
  private:
   class Client;
 
-  /// Runs `work` on a new thread in the clients' network.
-  std::future<void> launch(std::function<void()> work);
   void store(const Step& step);
   void store_documents(const Step& step);
   std::optional<Document> last_stored(std::int64_t period) const;
 
-  const std::function<Status()> enter_network_;
   /// The new format is due at this time.
   const std::chrono::steady_clock::time_point middle_;
   Random random_;
@@ -81,9 +75,8 @@ class Workload : public StepClients {
   std::atomic<std::size_t> paused_answers_ = 0, batches_ = 0;
   std::vector<std::atomic<std::size_t>> fenced_answers_;
   std::atomic<bool> has_http_batch_ = false, has_redis_batch_ = false;
-  mutable std::mutex mutex_;  // guards stored_ and failures_
+  mutable std::mutex mutex_;  // guards stored_
   std::map<Place, Document> stored_;
-  std::vector<std::string> failures_;
 };
 
 }  // namespace ticketd::jepsen::series

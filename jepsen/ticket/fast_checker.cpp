@@ -61,10 +61,10 @@ class Check {
     std::sort(placed_.begin(), placed_.end(), precedes);
   }
 
-  Decision run() {
+  Decision run(bool allows_gaps) {
     check_ranges();
     check_real_time_order();
-    const bool gaps_matter = !gaps_.empty() && found_ == 0;
+    const bool gaps_matter = !allows_gaps && !gaps_.empty() && found_ == 0;
     if (gaps_matter && !mixed_) fill_gaps();
     if (found_ > kFindingsMax) {
       findings_.back() = {formatted("... and {} more", found_ - kFindingsMax + 1), {}};
@@ -189,7 +189,11 @@ class Check {
 }  // namespace
 
 Decision fast_check(const SequenceRequests& sequence, std::vector<Finding>& findings) {
-  return Check(sequence, findings).run();
+  return Check(sequence, findings).run(/*allows_gaps=*/false);
+}
+
+void check_order(const SequenceRequests& sequence, std::vector<Finding>& findings) {
+  Check(sequence, findings).run(/*allows_gaps=*/true);
 }
 
 }  // namespace ticketd::jepsen

@@ -30,6 +30,9 @@ namespace ticketd::jepsen {
 /// finding says how many are not listed.
 Decision fast_check(const SequenceRequests& sequence, std::vector<Finding>& findings);
 
+/// Like fast_check(), for numbers that may have gaps. So it checks only the first two conditions.
+void check_order(const SequenceRequests& sequence, std::vector<Finding>& findings);
+
 inline constexpr unsigned kFindingsMax = 10;
 
 }  // namespace ticketd::jepsen

@@ -5,7 +5,7 @@ ticketd_test(jepsen
           peer_frames_test.cpp process_test.cpp redis_answer_test.cpp report_test.cpp
           series_batch_check_test.cpp series_check_test.cpp series_protocols_test.cpp
           site_check_test.cpp step_history_test.cpp tree_check_test.cpp tree_session_test.cpp
-          workload_test.cpp
+          workload_test.cpp timestamp_check_test.cpp
   LINKS jepsen base jute rapidcheck::rapidcheck
   LABELS long)
 

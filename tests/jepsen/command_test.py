@@ -89,6 +89,21 @@ class Command(unittest.TestCase):
         self.assertIn("the locks: VIOLATED\n- fencing numbers do not increase", out)
         self.assertIn("(line 7)", out)
 
+    def test_check_recognizes_a_history_of_timestamps_by_its_first_line(self):
+        title = "; what clients of timestamps did\n"
+        takes = [f"{{:process 1, :type :invoke, :f :take, :count 5, :time {at}}}\n"
+                 f"{{:process 1, :type :ok, :f :take, :number {first}, :count 5, :clock 100,"
+                 f" :time {at}}}\n" for at, first in ((1, 100), (2, 110), (3, 114))]
+        code, out, _ = self.check(title, *takes[:2])
+        self.assertEqual(0, code, out)
+        self.assertIn("2 requests for 10 timestamps: 0 failed", out)
+        code, out, _ = self.check(title, *takes)
+        self.assertEqual(1, code)
+        self.assertIn("the timestamps: VIOLATED\n- number 114 issued twice", out)
+        code, _, err = self.check(title, takes[0].replace(":count 5", ":count 0"))
+        self.assertEqual(2, code)
+        self.assertIn("history.edn:3: not a take of timestamps", err)
+
     def test_check_recognizes_a_series_history_by_its_first_line(self):
         title = "; what clients of a series did\n"
         takes = [f'{{:process 1, :type :invoke, :f :take, :path "a", :data 0, :time {at}}}\n'

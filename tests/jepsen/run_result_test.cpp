@@ -56,7 +56,7 @@ TEST_CASE("a violation is attributed to the service whose history has it, with i
 }
 
 TEST_CASE("a history in which nothing happened is undecided") {
-  for (const char* name : {"tree", "locks", "series"}) {
+  for (const char* name : {"tree", "locks", "series", "timestamps"}) {
     CHECK(judged_by(name, "").rating == Rating::kUndecided);
   }
 }

@@ -17,7 +17,7 @@ import unittest
 from pathlib import Path
 
 PROGRAM = None
-SUBJECTS = ("sequences", "tree", "locks", "series", "availability", "nodes")
+SUBJECTS = ("sequences", "tree", "locks", "series", "timestamps", "availability", "nodes")
 
 
 def can_unshare(namespace):
@@ -67,7 +67,7 @@ class RunTest(unittest.TestCase):
                                       capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(0, checked_tree.returncode, checked_tree.stdout)
         self.assertIn(checked_tree.stdout, out)
-        for service in ("locks", "series"):
+        for service in ("locks", "series", "timestamps"):
             again = subprocess.run([PROGRAM, "check", directory / f"{service}.edn"],
                                    capture_output=True, text=True, timeout=60, check=False)
             self.assertIn(f"the {service}: valid", again.stdout)
@@ -171,7 +171,7 @@ class Run(RunTest):
         self.assertEqual((0, ""), (code, err), out)
         self.assertIn("the tree: valid", out)
         self.assertNotIn("linearizable", out)
-        self.assertEqual(["sequences", "locks", "series"],
+        self.assertEqual(["sequences", "locks", "series", "timestamps"],
                          [name for name in SUBJECTS if self.verdicts(out)[name] == "not checked"])
 
     def test_a_needless_repair_and_damage_at_the_end_fail_the_run(self):
@@ -204,6 +204,8 @@ class Run(RunTest):
                 (("--network", "loopback", "--nemesis", "partition"), "needs --network hosts"),
                 (("--disasters", "flood"), "unknown disaster flood; choose from: recover,"),
                 (("--disasters", "restore"), "--disasters needs --workload series"),
+                (("--disasters", "restore", "--workload", "series,timestamps", "--nemesis",
+                  "kill,clock-all"), "only with right clocks"),
                 (("--disasters", "recover", "--workload", "series", "--nodes", 2), "three nodes"),
                 (("--disasters", "return", "--workload", "series", "--nodes", 2), "three nodes"),
                 (("--upgrade-from", "old", "--workload", "locks"), "needs the workload series"),
@@ -219,12 +221,12 @@ class InTurn(RunTest):
     """A separate class, so that this long test can run in parallel with all the others."""
 
     def test_a_run_that_injects_faults_in_order_continues_until_all_are_injected(self):
-        faults = ["cut-clients", "delete-data", "leave", "rolling-restart", "stalled-log",
-                  "transfer"]
+        faults = ["clock-all", "cut-clients", "delete-data", "leave", "reelect-leader",
+                  "rolling-restart", "stalled-log", "transfer"]
         code, out, err = self.run_program("--time", 1, "--in-turn", "--nemesis", ",".join(faults),
                                           "--rate", 200, "--network", "loopback")
         self.check_run(code, out, err, faults)
-        self.assertIn("(6 of 6)", out)
+        self.assertIn("(8 of 8)", out)
         self.assertNotIn("not confirmed", out)
 
 
@@ -282,10 +284,10 @@ class SiteReturnsInAllWays(SiteTest):
 
 
 class Disasters(RunTest):
-    def test_ids_grow_through_disasters_that_follow_each_other_at_once(self):
+    def test_ids_and_timestamps_grow_through_disasters_that_follow_each_other_at_once(self):
         disasters = ["restore", "restore", "recover", "restore"]
         code, out, err = self.run_program("--time", 1, "--nemesis", "none", "--network", "loopback",
-                                          "--workload", "series", "--nodes", 3,
+                                          "--workload", "series,timestamps", "--nodes", 3,
                                           "--disasters", ",".join(disasters))
         self.assertEqual((0, ""), (code, err), out)
         self.assertEqual(disasters, re.findall(r"(?m)^begin-(\w+): ", out))
