@@ -8,6 +8,7 @@
 #include "services/series/encoding.h"
 #include "services/ticket/records.h"
 #include "services/ticket/state_machine.h"
+#include "services/timestamp/state_machine.h"
 #include "services/tree/records.h"
 #include "store/offline/read_only.h"
 
@@ -40,6 +41,7 @@ void Contents::add(const services::Record& record) {
   if (key.front() == series::kLineTag && series_ids_.contains(series::id_in_key(key))) ++numbers_;
   if (key.starts_with(tree::kNodesPrefix)) ++tree_nodes_;
   if (ticket::sequence_name(key) == "") last_unnamed_ = ticket::decode_last(record.value);
+  if (key == timestamp::kBoundKey) timestamp_bound_ = timestamp::decode_number(record.value);
   if (key.starts_with(lock::kLockPrefix)) {
     const auto stored = lock::decode_lock(record.value);
     if (stored && stored->holder) ++held_locks_;
@@ -56,6 +58,7 @@ std::string Contents::text(const services::Position& position) const {
   const bool is_only_moved = !series_ids_.empty() && counters.sequences == 1 &&
                              counters.keys() == 0 && last_unnamed_ == counters.beginning;
   text += machines().summary(is_only_moved ? services::Position{} : position);
+  if (timestamp_bound_) text += formatted(", timestamps up to {}", *timestamp_bound_);
   if (held_locks_ > 0) text += ", " + count_of(held_locks_, "held lock");
   if (tree_nodes_ > kBuiltInTreeNodes) {
     text += ", " + count_of(tree_nodes_ - kBuiltInTreeNodes, "ZooKeeper node");

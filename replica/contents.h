@@ -21,7 +21,7 @@ class Contents {
  public:
   void add(const services::Record& record);
   /// Returns a text such as "1 series with 5 numbers, 4 sequences, 2 idempotency keys, 1 held
-  /// lock". Series, locks and ZooKeeper nodes are named only if there are any.
+  /// lock". Series, timestamps, locks and ZooKeeper nodes are named only if there are any.
   std::string text(const services::Position& position) const;
 
  private:
@@ -31,6 +31,7 @@ class Contents {
   std::uint64_t held_locks_ = 0;
   std::uint64_t tree_nodes_ = 0;
   std::optional<std::uint64_t> last_unnamed_;
+  std::optional<std::uint64_t> timestamp_bound_;
 };
 
 /// Describes the state after the last entry of a stopped node's log. Requires a verified directory.

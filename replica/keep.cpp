@@ -95,6 +95,15 @@ std::string why_unstoppable(const KeepPlan& kept, const net::StatusReply& leader
   return has_noticed ? "" : "it does not notice this cluster";
 }
 
+/// Returns why has_stopped_for() has stayed false.
+std::string why_not_stopped(const net::StatusReply& leader) {
+  const auto is_unstored = [](const auto& report) { return report.stored_stop < report.stop(); };
+  if (is_unstored(own_fence(leader))) return "it cannot write its file `fence`";
+  return std::ranges::any_of(fence_reports(leader, true), is_unstored)
+             ? "its followers cannot write their file `fence`"
+             : "it does not hear from this cluster";
+}
+
 Error does_not_stop(const OtherSide& other, const std::string& why) {
   return Error{
       formatted("cannot stop {}, because {}. Stop its nodes, or restart this cluster's nodes "
@@ -187,10 +196,8 @@ Status Keep::read_when_stopped(const KeepPlan& plan, OtherSide& other) {
     other.silence = status.error().message;
     return {};
   }
-  const net::FenceReport report = own_fence(*status);
+  other.silence = why_not_stopped(*status);
   other.status = *std::move(status);
-  other.silence = report.stored_stop < report.stop() ? "it cannot write its file `fence`"
-                                                     : "it does not hear from this cluster";
   return is_still_met(plan, other) ? does_not_stop(other, other.silence) : Status();
 }
 
@@ -217,6 +224,11 @@ Status Keep::plan_moves(KeepPlan& plan) {
   RecoveryPlan merged = moves;
   for (const OtherSide& other : plan.others) {
     if (other.numbers) merged.include(*other.numbers);
+  }
+  if (merged.uses_timestamps() && plan.own.members.log_format() < raft::kTimestampsSince) {
+    return Error{
+        "the other cluster has issued timestamps, and this one needs a newer log format to move "
+        "past them. Upgrade all its members, and run `ticketd upgrade` first"};
   }
   if (!options_.has_forward) move_past(moves, merged);
   moves.records = std::move(merged.records);

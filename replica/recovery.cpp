@@ -27,8 +27,6 @@ namespace {
 /// Maximum number of operations in one entry, which limits its size.
 constexpr std::size_t kOperationsPerEntry = 1'000;
 constexpr std::size_t kRecordsPerPage = 1'000;
-/// Maximum number of addresses at which the new cluster looks for old members.
-constexpr std::size_t kOldAddressesMax = 64;
 
 /// Returns the highest number that a sequence without a record may have issued before an earlier
 /// recovery, or nullopt if there was none. Nullopt compares as less than any number.
@@ -79,6 +77,12 @@ bool has_last_number(const services::Record& record) {
          record.key == timestamp::kBoundKey;
 }
 
+/// Included data may have timestamps although the plan's own data is older.
+raft::LogFormat format_of_data(const RecoveryPlan& plan) {
+  return std::max(plan.members.log_format(),
+                  plan.uses_timestamps() ? raft::kTimestampsSince : raft::kOldestLogFormat);
+}
+
 /// Returns the last position up to which the log has every committed entry of its cluster. Entries
 /// of a term that was not seen to commit do not count: a later leader may still commit other
 /// entries of an earlier term in their place, and their mark would be lower.
@@ -112,7 +116,7 @@ std::vector<std::string> recovery_commands(const RecoveryPlan& plan, fence::Stop
   commands.push_back(ticket::encode(batch));
   std::vector<services::Record> records = plan.records;
   if (stopped == fence::Stop::kSeries) std::erase_if(records, std::not_fn(has_last_number));
-  const services::Resumed now{plan.stamp_us, plan.clock_ms, plan.members.log_format()};
+  const services::Resumed now{plan.stamp_us, plan.clock_ms, format_of_data(plan)};
   for (const services::StateMachine* machine : machines().all()) {
     std::ranges::move(machine->recovery(records, now), std::back_inserter(commands));
   }
@@ -185,6 +189,7 @@ void RecoveryPlan::add_record(const services::Record& record) {
     fence::Decisions decisions = fence::decode_record(record.value).value();
     mark.keeps = decisions.keeps;
     accepted = std::move(decisions.accepted);
+    old_addresses.insert_range(decisions.old_addresses.all);
     return;
   }
   for (const services::StateMachine* machine : machines().all()) {
@@ -218,6 +223,15 @@ bool RecoveryPlan::uses_series() const {
   return std::ranges::any_of(records, [](const services::Record& record) {
     return record.key.front() == series::kSeriesTag;
   });
+}
+
+bool RecoveryPlan::uses_timestamps() const {
+  return std::ranges::contains(records, timestamp::kBoundKey, &services::Record::key);
+}
+
+raft::LogFormat RecoveryPlan::new_format() const {
+  if (!holds_format) return raft::kNewestLogFormat;
+  return std::max(format_of_data(*this), raft::kOldestWrittenLogFormat);
 }
 
 void RecoveryPlan::set_floors(std::map<std::string, std::uint64_t> last_numbers) {
@@ -274,7 +288,7 @@ std::vector<std::string> RecoveryPlan::addresses() const {
   std::vector<std::string> all;
   const auto add = [&all](const std::string& address) {
     const bool is_new = !address.empty() && !std::ranges::contains(all, address);
-    if (is_new && all.size() < kOldAddressesMax) all.push_back(address);
+    if (is_new && all.size() < fence::kOldAddressesMax) all.push_back(address);
   };
   for (const raft::Member& member : members.members()) add(member.addresses.peer);
   for (const std::string& address : old_addresses) add(address);
@@ -294,7 +308,7 @@ store::Founding new_cluster(const RecoveryPlan& plan, raft::Member self, raft::T
     const raft::Index index = plan.last_index + 1 + founding.entries.size();
     founding.entries.push_back({index, term, type, raft::Payload(std::move(payload))});
   };
-  const raft::LogFormat format = std::max(plan.members.log_format(), raft::kOldestWrittenLogFormat);
+  const raft::LogFormat format = plan.new_format();
   append(raft::EntryType::kConfiguration, raft::Configuration({std::move(self)}, format).encode());
   for (std::string& command :
        recovery_commands(plan, fence::Stop::kEverything, {{plan.before.cluster_id, plan.mark}})) {

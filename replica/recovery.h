@@ -85,6 +85,8 @@ struct RecoveryPlan {
   std::set<std::string> old_addresses;
   /// The cluster with the highest generation among the included ones (lineage.h).
   std::optional<std::uint64_t> later_cluster_id;
+  /// Set by --hold-format.
+  bool holds_format = false;
   /// True if the data shows that clients have used the service. Affects only what is printed.
   bool uses_locks = false;
   bool uses_tree = false;
@@ -106,6 +108,10 @@ struct RecoveryPlan {
   /// Returns false if the only sequence is the unnamed one, and only recoveries have moved it.
   bool uses_sequences() const;
   bool uses_series() const;
+  bool uses_timestamps() const;
+  /// Returns the log format of the new cluster. Like any new cluster, it gets the newest one unless
+  /// the operator holds the format, and the data allows that.
+  raft::LogFormat new_format() const;
   /// Returns the id of the cluster that the new one succeeds.
   std::uint64_t predecessor() const { return later_cluster_id.value_or(before.cluster_id); }
   /// Call this once, before include().

@@ -15,6 +15,7 @@
 #include "replica/replica.h"
 #include "services/limits.h"
 #include "services/series/encoding.h"
+#include "services/verdict.h"
 
 namespace ticketd::replica {
 
@@ -318,9 +319,15 @@ void Replica::answer(const net::ServiceCall& call, const net::Responder& respond
                 formatted("this ticketd has no service {} that accepts calls", call.service)));
 }
 
-/// The only way into the log of a fenced cluster. The caller is replica::Keep.
+/// The only way into the log of a fenced cluster. The caller is replica::Keep, or a member that
+/// shares its old addresses. Those change no number, so they need no fence.
 void Replica::commit_for_keep(const std::string& command, const net::Responder& respond) {
-  if (peers_.fence().stop() == fence::Stop::kNothing) {
+  const fence::Decisions decisions = fence::decode_command(command).value_or(fence::Decisions{});
+  const bool has_addresses = !decisions.old_addresses.all.empty();
+  if (has_addresses && log_format() < raft::kOldAddressesSince) {
+    return respond(error(Reason::kRefused, std::string(services::kNeedsNewerFormat)));
+  }
+  if (!decisions.has_only_addresses() && peers_.fence().stop() == fence::Stop::kNothing) {
     return respond(error(Reason::kRefused, "this cluster is not fenced"));
   }
   if (const auto decoded = machines_.decode(command); !decoded) {

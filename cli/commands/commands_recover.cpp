@@ -117,6 +117,7 @@ int recover_disk(store::LmdbDisk& disk, const RecoverCommand& command, std::uint
   Result<replica::RecoveryPlan> plan = replica::plan_recovery(disk);
   if (!plan) return fail(plan.error());
   plan->forward = command.forward;
+  plan->holds_format = command.hold_format;
   plan->add_write(last_write_s);
   const std::string data =
       node_summary(*plan, command.directory) + include_fence(*plan, command.directory.path);

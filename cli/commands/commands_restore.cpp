@@ -159,6 +159,7 @@ int restore(const RestoreCommand& command, const net::Security& security) {
   if (!planned) return fail((*backup)->unusable(planned.error()));
   replica::RecoveryPlan& plan = *planned;
   plan.forward = command.forward;
+  plan.holds_format = command.node.hold_format;
   const Result<Numbers> floors = read_floor_file(command.floor);
   if (!floors) return fail(floors.error());
   if (Status set = set_floors(plan, *floors); !set) return fail(set.error());

@@ -149,6 +149,12 @@ std::string other_holders(const KeepPlan& plan) {
 std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
   std::string text = formatted("{}\nkeep lets this cluster go on, and fences the other one.\n{}",
                                both_sides(plan), sequence_moves(plan, command));
+  const auto has_timestamps = [](const OtherSide& other) {
+    return other.numbers && other.numbers->uses_timestamps();
+  };
+  if (std::ranges::any_of(plan.others, has_timestamps)) {
+    text += "Timestamps continue above those of the other cluster.\n";
+  }
   if (plan.report.stop() == Stop::kEverything) {
     if (plan.own.uses_locks) text += "Holders lose their locks. Fencing numbers move forward.\n";
     if (plan.own.uses_tree) text += "ZooKeeper sessions end.\n";

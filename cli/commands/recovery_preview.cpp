@@ -123,10 +123,21 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
   if (plan.is_clock_behind()) {
     text += formatted(
         "Warning: {}.\n"
-        "Correct the clock first, or the fencing numbers of locks may repeat.\n",
-        clock_behind(plan));
+        "Correct the clock first, or {}the fencing numbers of locks may repeat.\n",
+        clock_behind(plan), plan.uses_timestamps() ? "timestamps and " : "");
   }
   if (plan.members.log_format() < kOnlyCurrentPeersSince) text += kOldNodesWarning;
+  if (!plan.holds_format && plan.members.log_format() < plan.new_format()) {
+    text += formatted(
+        "The new cluster gets log format {}, so nodes of earlier releases cannot join it. If they\n"
+        "must, add --hold-format.\n",
+        plan.new_format());
+  }
+  if (plan.uses_timestamps()) {
+    text +=
+        "Timestamps continue from the clock, whatever --forward is. None repeats if the clocks are\n"
+        "right.\n";
+  }
   if (plan.uses_locks) {
     text +=
         "Locks, even those first used after this data, continue with higher fencing numbers if "

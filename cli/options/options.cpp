@@ -240,7 +240,7 @@ Command command_of(Values& values) {
       return DropCommand{directory(values), given.flag("yes")};
     case CommandName::kRecover:
       return RecoverCommand{directory(values), forward_of(values), floor_file(values),
-                            given.flag("yes")};
+                            given.flag("yes"), values.fields.node.hold_format};
     case CommandName::kKeep:
       return KeepCommand{target(values), given.has("forward"),
                          given.has("forward") ? forward_of(values) : 0, floor_file(values),

@@ -84,6 +84,7 @@ struct RecoverCommand {
   std::optional<std::uint64_t> forward;
   FloorFile floor;
   bool yes = false;
+  bool hold_format = false;
 };
 
 struct DropCommand {

@@ -33,7 +33,10 @@ Fence::Fence(const Context& context, const Peers& peers)
       peers_(peers),
       probes_(context,
               [this](const auto& address, const auto& answer) { probed(address, answer); }),
-      search_(context, peers, [this](raft::Time since) { return probe(since); }) {}
+      search_(context, peers, [this](raft::Time since) { return probe(since); }),
+      unshared_(context.options.old_addresses) {
+  unshared_.resize(std::min(unshared_.size(), fence::kOldAddressesMax));
+}
 
 // --- This cluster --------------------------------------------------------------------------------
 
@@ -71,7 +74,11 @@ void Fence::read_decisions() {
 }
 
 void Fence::accept(const fence::Decisions& decisions) {
-  decisions_.add({.accepted = decisions.accepted});
+  decisions_.add({.accepted = decisions.accepted, .old_addresses = decisions.old_addresses});
+  const auto is_shared = [this](const std::string& address) {
+    return std::ranges::contains(decisions_.old_addresses.all, address);
+  };
+  if (std::ranges::all_of(unshared_, is_shared)) unshared_.clear();
   for (const fence::Acceptance& each : decisions.accepted) {
     if (std::ranges::count(others_, each.cluster_id, &OtherCluster::id) == 0) continue;
     note({.id = each.cluster_id, .accepted = each});
@@ -124,6 +131,7 @@ bool Fence::probe(raft::Time since) {
   const ReplicaOptions& options = context_.options;
   std::vector<std::string> addresses = listed_addresses();
   addresses.insert(addresses.end(), options.old_addresses.begin(), options.old_addresses.end());
+  std::ranges::copy(decisions_.old_addresses.all, std::back_inserter(addresses));
   std::ranges::move(related_addresses(options.cluster_id, others_), std::back_inserter(addresses));
   addresses.insert(addresses.end(), rumors_.begin(), rumors_.end());
   for (const raft::Member& member : context_.members().members()) {
@@ -131,6 +139,19 @@ bool Fence::probe(raft::Time since) {
   }
   const net::Prober self{options.cluster_id, options.addresses.peer, introduction()};
   return probes_.try_all(addresses, {.prober = self}, since);
+}
+
+/// At first only the recovered or restored node knows the old addresses, and its disk may be lost.
+/// A node that has founded a cluster with a list has addresses too, but has accepted nothing.
+void Fence::share_old_addresses() {
+  if (unshared_.empty() || decisions_.accepted.empty() || context_.now() < next_sharing_) return;
+  if (context_.host.log_format() < raft::kOldAddressesSince || !peers_.leader()) return;
+  static const fence::StateMachine machine;
+  const raft::Micros timeout = context_.options.request_timeout;
+  next_sharing_ = context_.now() + timeout;
+  // The reply does not matter, because accept() sees the entry.
+  context_.host.ask_leader(machine, fence::encode_command({.old_addresses = {unshared_}}), timeout,
+                           true, [](const services::LeaderReply&) {});
 }
 
 void Fence::probed(const std::string& address, const net::Probed& answer) {
@@ -266,6 +287,7 @@ void Fence::tick() {
 }
 
 bool Fence::advance() {
+  share_old_addresses();
   const bool has_progress = search_.advance();
   return std::exchange(has_news_, false) || has_progress;
 }

@@ -62,6 +62,7 @@ class Fence {
   fence::Mark mark() const;
   std::vector<std::string> listed_addresses() const;
   bool probe(raft::Time since);
+  void share_old_addresses();
   void probed(const std::string& address, const net::Probed& answer);
   void see(std::uint64_t cluster_id, const std::string& address, const net::Introduction& theirs);
   void note(const fence::OtherCluster& news);
@@ -89,6 +90,9 @@ class Fence {
   std::map<std::uint64_t, raft::Time> met_at_;
   /// Addresses at which related clusters have met further ones.
   std::set<std::string> rumors_;
+  /// ReplicaOptions::old_addresses, until the state has all of them.
+  std::vector<std::string> unshared_;
+  raft::Time next_sharing_;
 
   /// The value of `others_` in the file.
   std::vector<fence::OtherCluster> stored_;

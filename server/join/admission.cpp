@@ -160,7 +160,7 @@ Status check_identity(const store::Opened& opened, const std::string& path, cons
 }
 
 Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
-                     const std::vector<std::string>& founders) {
+                     const NodeOptions& options, const std::vector<std::string>& founders) {
   store::Identity identity;
   identity.node = node;
   identity.cluster_id = random_id();
@@ -169,8 +169,9 @@ Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addre
   self.id = {identity.node, identity.incarnation};
   self.voter = true;
   self.addresses = addresses;
-  // Use the newest log format. A new cluster never needs a rollback to an older release.
-  const raft::Configuration first({self}, raft::kNewestLogFormat);
+  // Holding the format lets nodes of the last release join.
+  const raft::Configuration first(
+      {self}, options.hold_format ? raft::kOldestWrittenLogFormat : raft::kNewestLogFormat);
   return disk.bootstrap(identity, founders.empty() ? first : first.closed_for(founders));
 }
 

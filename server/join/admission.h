@@ -34,7 +34,7 @@ Status check_identity(const store::Opened& opened, const std::string& path, cons
 /// Makes an empty disk the first member of a new cluster. If `founders` is not empty, the cluster
 /// stays closed until these addresses have joined.
 Status found_cluster(store::LmdbDisk& disk, raft::NodeId node, const raft::Addresses& addresses,
-                     const std::vector<std::string>& founders);
+                     const NodeOptions& options, const std::vector<std::string>& founders);
 
 /// Returns the members that have admitted the node.
 std::vector<net::Peer> others_in(const net::JoinReply& reply);

@@ -134,8 +134,8 @@ Result<ListEntry::Entered> ListEntry::enter(store::LmdbDisk& disk,
         addresses_for_entry(options_, listening, options_.cluster[verdict->place]);
     if (verdict->act == replica::Verdict::Act::kFound) {
       logger::info("all nodes on the list are running and empty: starting a new cluster");
-      const Status founded =
-          found_cluster(disk, raft::NodeId(verdict->place + 1), addresses, options_.cluster);
+      const Status founded = found_cluster(disk, raft::NodeId(verdict->place + 1), addresses,
+                                           options_, options_.cluster);
       if (!founded) return founded.error();
       wait_for("");
       return Entered{addresses};

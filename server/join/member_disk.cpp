@@ -138,7 +138,7 @@ Status MemberDisk::found_unless_called() {
   const Status allowed = check_may_found(options_, begin_, callers_);
   if (allowed) {
     logger::info("starting a new cluster, which has issued no numbers");
-    return found_cluster(*disk_, begin_.node, addresses_, {});
+    return found_cluster(*disk_, begin_.node, addresses_, options_, {});
   }
   if (!begin_.is_go_line)
     return give_up("no cluster was started, because " + allowed.error().message);

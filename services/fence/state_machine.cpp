@@ -1,13 +1,27 @@
 #include "services/fence/state_machine.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
+#include "raft/configuration.h"
+
 namespace ticketd::fence {
+
+/// An address may be longer than the names that list() takes.
+void fields(auto& io, services::Is<OldAddresses> auto& addresses) {
+  std::uint64_t count = addresses.all.size();
+  io.number(count, 1, kOldAddressesMax);
+  if constexpr (!std::is_const_v<std::remove_reference_t<decltype(addresses)>>) {
+    addresses.all.resize(std::min<std::uint64_t>(count, kOldAddressesMax));
+  }
+  for (auto& address : addresses.all) io.string(address, raft::Addresses::kMaxAddressBytes);
+}
 
 void fields(auto& io, services::Is<Decisions> auto& decisions) {
   io.number(decisions.keeps);
   io.list(decisions.accepted, kOthersMax);
+  io.added(decisions.old_addresses);
 }
 
 namespace {
@@ -19,6 +33,7 @@ class DecisionCommand final : public services::Command {
   explicit DecisionCommand(Decisions decisions) : decisions_(std::move(decisions)) {}
 
   std::uint64_t time_us() const override { return 0; }
+  bool is_housekeeping() const override { return decisions_.has_only_addresses(); }
   void missing(const services::StateStore& state, std::vector<std::string>& keys) const override {
     if (!state.is_cached(kDecisionsKey)) keys.emplace_back(kDecisionsKey);
   }
@@ -45,6 +60,12 @@ void Decisions::add(const Decisions& more) {
     }
     if (accepted.size() == kOthersMax) accepted.erase(accepted.begin());
     accepted.push_back(acceptance);
+  }
+  std::vector<std::string>& addresses = old_addresses.all;
+  for (const std::string& address : more.old_addresses.all) {
+    std::erase(addresses, address);
+    if (addresses.size() == kOldAddressesMax) addresses.erase(addresses.begin());
+    addresses.push_back(address);
   }
 }
 

@@ -2,6 +2,7 @@
 // take effect together with the entries that move the numbers, and a backup contains them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -17,14 +18,30 @@ namespace ticketd::fence {
 inline constexpr std::uint8_t kServiceNumber = 'f';
 inline constexpr std::string_view kDecisionsKey = "f";
 
+inline constexpr std::size_t kOldAddressesMax = 64;
+
+/// Peer addresses of the clusters from which this one was recovered or restored.
+struct OldAddresses {
+  /// At most kOldAddressesMax. The newest is last.
+  std::vector<std::string> all{};
+
+  bool operator==(const OldAddresses&) const = default;
+};
+
 /// Both the only record, and the only command. The command is added to the record.
 struct Decisions {
   /// The number of times that `ticketd keep` has begun or ended.
   std::uint64_t keeps = 0;
   /// At most one for each cluster, and at most kOthersMax. The newest is last.
   std::vector<Acceptance> accepted{};
+  /// Needs raft::kOldAddressesSince.
+  OldAddresses old_addresses{};
 
   void add(const Decisions& more);
+  /// Returns true for a command that decides nothing, and so does not move the mark.
+  bool has_only_addresses() const {
+    return keeps == 0 && accepted.empty() && !old_addresses.all.empty();
+  }
   bool operator==(const Decisions&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cli/commands/keep_preview.h"
+#include "services/timestamp/state_machine.h"
 
 namespace ticketd::cli {
 namespace {
@@ -88,6 +89,19 @@ TEST_CASE("a recovery says to stop or outwait the holders of locks and of ZooKee
     CHECK(mentions(services_preview(plan), "stop those programs before you start this node"));
     CHECK(mentions(services_preview(plan), "time to live or session timeout"));
   }
+}
+
+TEST_CASE("previews mention timestamps only if they were used") {
+  replica::RecoveryPlan plan = plan_to_clock(5);
+  replica::KeepPlan kept;
+  const fence::OtherCluster other{
+      .id = 7, .address = "a:1", .seen = fence::Mark{raft::Term(1), raft::Index(9)}};
+  kept.others.emplace_back(other).numbers = plan;
+  CHECK_FALSE(mentions(services_preview(plan) + keep_preview(kept, {}), "imestamps"));
+  plan.add_record({std::string(timestamp::kBoundKey), timestamp::encode_number(9)});
+  kept.others.front().numbers = plan;
+  CHECK(mentions(services_preview(plan), "Timestamps continue from the clock"));
+  CHECK(mentions(keep_preview(kept, {}), "Timestamps continue above those of the other"));
 }
 
 TEST_CASE("keep offers to outwait lock holders only if their cluster renews no locks") {

@@ -3,6 +3,7 @@
 the ways into a fence. In all cases, the application checks that it gets no number twice."""
 
 import os
+import re
 import shutil
 
 from support.certificates import Certificate
@@ -85,6 +86,20 @@ class AfterADisaster(KeepTest):
         self.assert_stopped(EVERYTHING, self.far)
 
     @tier("long")
+    def test_timestamps_count_as_data_and_keep_moves_past_them(self):
+        self.serve()
+        self.far.stop()
+        theirs = int(self.assert_exit(0, self.old[0].ticketd("timestamp")).out)
+        self.cluster.kill(*self.old)
+        self.recover(self.far, 0).rejoin()
+        self.boot()
+        self.assert_stopped(EVERYTHING, self.far, *self.old)
+        self.assertIn("Timestamps continue above", self.keep(self.far).err)
+        # This cluster has issued none, so its bound comes from the other one.
+        self.assert_exit(0, self.far.ticketd("backup", f"{self.backup}.kept"))
+        contents = self.assert_exit(0, ticketd("backup", "--verify", f"{self.backup}.kept")).out
+        self.assertGreaterEqual(int(re.search(r"timestamps up to (\d+)", contents)[1]), theirs)
+
     def test_the_new_site_moves_past_numbers_that_its_distance_has_missed(self):
         self.serve()
         self.far.stop()

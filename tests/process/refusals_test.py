@@ -25,8 +25,7 @@ WITHOUT_NAME = ("CLUSTERDOWN No Raft leader", "ERR wrong number of arguments", "
                 "WRONGPASS invalid username-password pair or user is disabled.")
 PROBLEM = "application/problem+json"
 # Names that no request over HTTP or Redis can provoke.
-OUT_OF_REACH = {"conflict",  # only the commands that import or resume a series get it
-                "old-log-format"}  # needs a log format that the last release lacks
+OUT_OF_REACH = {"conflict"}  # only the commands that import or resume a series get it
 
 
 class Case:  # pylint: disable=too-few-public-methods
@@ -122,6 +121,7 @@ CASES = {
         Case("forbidden", "PUT /series/a/pause", "SERIES.PAUSE a"),
         Case("no-sequence", "DELETE /seq/a")],
     "recovered": [
+        Case("old-log-format", "POST /timestamp", "TICKET.TIMESTAMP"),
         Case("paused", "GET /series/invoices/refs/x", "SERIES.GET invoices x",
              paused_by="recovery"),
         Case("list-required", "DELETE /series/invoices/pause", "SERIES.RESUME invoices")],

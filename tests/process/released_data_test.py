@@ -30,9 +30,9 @@ class DataTest(ProcessTest):
         contents["next"] += 1
         self.assertEqual(contents, release_data.read(leader, contents))
 
-    def assert_all_features(self, node):
+    def assert_all_features(self, node, log_format=releases.LAST_FORMAT):
         """Uses features of each later log format, without `ticketd upgrade`."""
-        self.assertEqual(releases.LAST_FORMAT, node.status()["log_format"])
+        self.assertEqual(log_format, node.status()["log_format"])
         self.assertRegex(put(node, "new"), "^200 ")
         self.assertEqual('200 {"numbers":["1","2"]}', post_batch(node, "new"))
         self.assert_exit(0, node.ticketd("series", "close", "new", "--last", 2, "--yes"))
@@ -216,7 +216,8 @@ class Disasters(DataTest):
             with release_data.zookeeper(node) as client:
                 tree = release_data.read_tree(client, release_data.LASTING_PATHS)
             self.assertEqual({path: expected["tree"][path] for path in tree}, tree)
-        self.assert_all_features(node)
+        self.assert_all_features(node, releases.NEWEST_FORMAT)
+        self.assertEqual(200, curl("-d", "", f"{node.url}timestamp").status)
 
     def check_each(self, recordings, command):
         started = self.start((each, (*command, "--forward", FORWARD)) for each in recordings)

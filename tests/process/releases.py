@@ -18,6 +18,7 @@ CLUSTERS = (*((name, "cluster") for name in NAMES), ("11dd796", "held"))
 _FORMATS = (ROOT / "raft/log_format.h").read_text("utf-8")
 # The log format of the last release. A leader activates it at once on older data.
 LAST_FORMAT = int(re.search(r"kOldestWrittenLogFormat = (\d+)", _FORMATS)[1])
+NEWEST_FORMAT = int(re.search(r"kNewestLogFormat = (\d+)", _FORMATS)[1])
 
 
 def last_program():

@@ -121,6 +121,16 @@ class ReturningSite(TwoClustersTest):
             self.assert_serves(node)
         self.assert_never_fenced(restored)
 
+    def test_a_restored_cluster_fences_the_site_without_its_first_node(self):
+        self.serve()
+        self.lose_site()
+        restored = self.restore(self.machine()).rejoin()
+        other = self.machine().join(restored)
+        self.assert_exit(0, restored.ticketd("leave"))
+        self.boot()
+        self.assert_stopped(EVERYTHING, *self.old)
+        self.assert_serves(self.resume(other))
+
     @tier("long")
     def test_a_frozen_site_answers_no_waiting_request_with_a_number(self):
         self.serve()

@@ -12,7 +12,7 @@ from support.checker import violations
 from support.faulty_proxy import read_frame
 from support.figures import report
 from support.harness import SLOWDOWN, TICKETD, ProcessTest, main, scaled, wait_until
-from support.http_client import Connection, NoAnswer, NotConnected, ticket
+from support.http_client import Connection, NoAnswer, NotConnected, curl, ticket
 from support.load import Load, Repeat
 from support.node import ticketd
 from support.peer_client import Pump
@@ -111,6 +111,42 @@ class UpgradeTest(ProcessTest):
         if "tree" in expected:
             with release_data.zookeeper(leader, expected["session"]) as owner:
                 self.assertEqual(expected["tree"], release_data.read_tree(owner))
+
+
+class Timestamps(UpgradeTest):
+    def assert_refused(self, node):
+        response = curl("-d", "", f"{node.url}timestamp")
+        self.assertEqual((503, "old-log-format"),
+                         (response.status, response.headers.get("ticketd-error")), response)
+
+    def take(self, node):
+        def attempt():
+            response = curl("-d", "", f"{node.url}timestamp")
+            return response.status == 200 and int(response.text)
+        return wait_until(attempt, f"a timestamp from node {node.id}")
+
+    def test_they_are_refused_until_the_upgrade_which_ends_the_way_back(self):
+        cluster, old = self.old_cluster(), releases.last_program()
+        for node in (cluster[2], cluster[3]):
+            self.change(node, TICKETD)
+        for leader in (1, 2):
+            cluster.lead(cluster[leader])
+            self.assert_refused(cluster[2])
+            self.assert_refused(cluster[3])
+        self.assert_exit(1, cluster[2].ticketd("upgrade"), "node 1")
+        ticket(self.change(cluster[3], old))
+        for node in (cluster[3], cluster[1]):
+            self.assert_refused(self.change(node, TICKETD))
+        wait_until(lambda: cluster[1].ticketd("upgrade").code == 0, "the upgrade")
+        taken = [self.take(node) for node in cluster.running]
+        self.assertEqual(sorted(set(taken)), taken)
+
+    def test_a_new_cluster_that_holds_its_format_admits_the_last_release(self):
+        cluster = self.new_cluster(0, "--hold-format")
+        first, second = cluster.add(1).start(), cluster.add(2)
+        second.program = releases.last_program()
+        self.assertEqual(0, ticket(second.join(first)))
+        self.assert_refused(first)
 
 
 class RollingUpgrade(UpgradeTest):

@@ -45,6 +45,90 @@ TEST_CASE_FIXTURE(FenceSites, "a site that returns stops its replacement only fo
   CHECK_FALSE(issue(copy, Kind::kInvoice));
 }
 
+TEST_CASE_FIXTURE(FenceSites, "a fence stops timestamps exactly if it stops ids") {
+  Forward forward;
+  SUBCASE("only the series stop") {}
+  SUBCASE("everything stops") { forward.distance = 1'000; }
+  const std::uint64_t copy = recover_learner(forward);
+  REQUIRE((timestamp(kOld) && timestamp(copy)));
+  network.heal();
+  // The old site's only lost change is its timestamp.
+  REQUIRE(stop_of(copy) == (forward.distance ? Stop::kEverything : Stop::kSeries));
+  CHECK(timestamp(copy).has_value() == !forward.distance);
+  CHECK_FALSE(timestamp(kOld));
+}
+
+TEST_CASE("a cluster finds the old site without the node that was restored or recovered") {
+  constexpr std::uint64_t kFounder = Sites::kLearner;
+  for (const bool is_restored : {false, true}) {
+    for (const std::string upgrade : {"never held", "founder leads", "founder follows"}) {
+      CAPTURE(is_restored);
+      CAPTURE(upgrade);
+      const bool holds_format = upgrade != "never held";
+      FenceSites sites(holds_format ? raft::kOldAddressesSince - 1 : raft::kNewestLogFormat);
+      sites.holds_format = holds_format;
+      const DurableState backup = sites.at(1).disk->backup();
+      sites.crash_all();
+      const std::uint64_t copy =
+          is_restored ? sites.restore(kFounder, backup, {}) : sites.recover(kFounder, {});
+      sites.restart(kFounder);
+      REQUIRE((sites.join(5) && sites.join(6)));
+      if (upgrade == "founder follows") {
+        sites.crash(kFounder);
+        sites.leader_of(copy);
+        sites.restart(kFounder);
+      }
+      sites.world.run_for(2 * kSecond);
+      const auto stored = [&] { return fence::decisions_in(sites.at(5).replica->state()); };
+      CHECK(stored().old_addresses.all.empty() == holds_format);
+
+      const Mark before = sites.mark(5);
+      sites.ask(sites.leader_of(copy), net::UpgradeCall{});
+      sites.world.run_for(kSecond);
+      CHECK(sites.mark(5) == before);
+      const raft::Index last_index = sites.at(5).replica->node().last_index();
+      sites.world.run_for(6 * kSecond);
+      CHECK(sites.at(5).replica->node().last_index() == last_index);
+
+      const DurableState later = sites.at(5).disk->backup();
+      CHECK(std::ranges::contains(plan_of(later).addresses(), address_of(1)));
+      sites.crash(kFounder);
+      sites.restart(1);
+      CHECK(sites.stop_of(Sites::kOld) == Stop::kEverything);
+
+      // A restore of this cluster's backup finds the site too.
+      sites.crash_all();
+      sites.restore(7, later, {});
+      sites.restart(7);
+      sites.restart(2);
+      CHECK(sites.stop_of(Sites::kOld) == Stop::kEverything);
+    }
+  }
+}
+
+TEST_CASE("the state has the newest old addresses, and without any it keeps its bytes") {
+  fence::Decisions decisions;
+  CHECK(services::encoded(decisions) == std::string(2, '\0'));
+  for (std::uint64_t id = 0; id <= fence::kOldAddressesMax; ++id) {
+    decisions.add({.old_addresses = {{address_of(id), address_of(1)}}});
+  }
+  const std::vector<std::string>& all = decisions.old_addresses.all;
+  CHECK(all.size() == fence::kOldAddressesMax);
+  CHECK(std::ranges::count(all, address_of(0)) == 0);
+  CHECK(std::ranges::count(all, address_of(1)) == 1);
+  decisions.add({.old_addresses = {{std::string(raft::Addresses::kMaxAddressBytes, 'a')}}});
+  CHECK(fence::decode_command(fence::encode_command(decisions)) == decisions);
+  decisions.old_addresses.all.emplace_back("one:more");
+  CHECK_FALSE(fence::decode_command(fence::encode_command(decisions)));
+}
+
+TEST_CASE("a leader logs no old addresses in a format that lacks them") {
+  FenceSites sites(raft::kOldAddressesSince - 1);
+  const net::ServiceCall call{fence::kServiceNumber,
+                              fence::encode_command({.old_addresses = {{"old:1"}}})};
+  CHECK(std::holds_alternative<net::ErrorReply>(sites.ask(sites.leader_of(Sites::kOld), call)));
+}
+
 TEST_CASE_FIXTURE(FenceSites, "a deleted copy fences its original only if the two have met") {
   bool have_met = false;
   SUBCASE("before any contact") {}

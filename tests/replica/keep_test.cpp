@@ -100,6 +100,38 @@ TEST_CASE_FIXTURE(KeptSites, "`keep` passes all fencing numbers of a side whose 
   }
 }
 
+TEST_CASE_FIXTURE(FenceSites, "`keep` passes the timestamps of a side whose clocks are ahead") {
+  Forward forward;
+  SUBCASE("only the series have stopped") {}
+  SUBCASE("everything has stopped") { forward.distance = 1'000; }
+  const std::uint64_t copy = recover_learner(forward);
+  for (const std::uint64_t id : nodes_of(kOld)) at(id).clock_origin_ms += 3'600'000;
+  reboot(kOld);
+  const std::uint64_t theirs = timestamp(kOld).value();
+  REQUIRE(timestamp(copy).value() + 3'000 * kSecond < theirs);
+  network.heal();
+  REQUIRE(stop_of(copy) != fence::Stop::kNothing);
+  REQUIRE(KeepRun(*this, copy, kLearner, {}).wait());
+  CHECK(timestamp(copy).value() > theirs);
+}
+
+TEST_CASE("`keep` asks for an upgrade if only the other side's log format has timestamps") {
+  FenceSites sites(raft::kTimestampsSince - 1);
+  const std::uint64_t theirs = sites.timestamp(sites.recover_learner()).value();
+  sites.network.heal();
+  REQUIRE(sites.stop_of(Sites::kOld) == fence::Stop::kEverything);
+  const Result<KeepPlan> refused = KeepRun(sites, Sites::kOld, 1, {}).wait();
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("`ticketd upgrade`"));
+
+  // The learner has become the other cluster, so it would never report its release.
+  const std::uint64_t leader = sites.leader_of(Sites::kOld);
+  sites.ask(leader, net::RemoveCall{raft::NodeId(Sites::kLearner), {}});
+  REQUIRE(std::holds_alternative<net::DoneReply>(sites.ask(leader, net::UpgradeCall{})));
+  REQUIRE(KeepRun(sites, Sites::kOld, 1, {}).wait());
+  CHECK(sites.timestamp(Sites::kOld).value() > theirs);
+}
+
 TEST_CASE_FIXTURE(KeptSites, "only a fenced leader logs an entry of `keep`, and no malformed one") {
   const std::uint64_t leader = leader_of(kOld);
   const auto is_refused = [&](std::uint64_t id, const std::string& command) {
@@ -161,7 +193,9 @@ TEST_CASE_FIXTURE(FenceSites, "`keep` needs a majority of the other side to stor
   REQUIRE(stop_of(copy) == fence::Stop::kEverything);
   REQUIRE(stop_of(kOld) == fence::Stop::kEverything);
   // After a restart, the two followers could elect a leader that serves.
-  CHECK_FALSE(KeepRun(*this, copy, kLearner, {}).wait());
+  const Result<KeepPlan> refused = KeepRun(*this, copy, kLearner, {}).wait();
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("its followers cannot write their file `fence`"));
   CHECK_FALSE(issue(copy));
 
   failing.erase(follower);

@@ -11,6 +11,7 @@
 
 #include "replica/services.h"
 #include "services/fence/state_machine.h"
+#include "services/timestamp/state_machine.h"
 #include "tests/store/fixture.h"
 
 namespace ticketd::replica::testing {
@@ -167,10 +168,25 @@ TEST_CASE("a recovery with --forward 0 advances no sequence") {
   CHECK(after.sequences == std::vector<ticket::Found>{{"", 0}, {"known", 4}});
 }
 
-TEST_CASE("a recovery of old data writes the log format that has its acceptance") {
+TEST_CASE("a recovery of old data writes the newest log format") {
   Survivor node({{Kind::kTake, "known", {5}, ""}});
   CHECK(node.recover(1).members.log_format() == raft::kOldestLogFormat);
-  CHECK(node.plan(0)->members.log_format() == raft::kOldestWrittenLogFormat);
+  CHECK(node.plan(0)->members.log_format() == raft::kNewestLogFormat);
+}
+
+TEST_CASE("--hold-format keeps the last release's log format, unless some data needs a newer one") {
+  RecoveryPlan plan;
+  plan.holds_format = true;
+  plan.start_from({});
+  CHECK(plan.new_format() == raft::kOldestWrittenLogFormat);
+
+  RecoveryPlan newer = plan;
+  newer.last_index = raft::Index(9);
+  newer.add_record({std::string(timestamp::kBoundKey), timestamp::encode_number(77)});
+  plan.include(newer);
+  CHECK(plan.new_format() == raft::kTimestampsSince);
+  CHECK(std::ranges::contains(recovery_commands(plan, fence::Stop::kEverything, {}),
+                              timestamp::Raise(77, true).encode()));
 }
 
 TEST_CASE("recovery advances all sequences, even if they do not fit into one entry") {

@@ -133,7 +133,7 @@ TEST_CASE("without space, old data stays as it is, and changes are refused with 
 }
 
 TEST_CASE("no entry of `keep` enters old data that cannot be upgraded yet") {
-  OldData cluster(kPreviousFormat);
+  OldData cluster(raft::kOldestWrittenLogFormat - 1);
   for (const std::uint64_t id : {1U, 2U, 3U}) {
     cluster.at(id).fence = {cluster.cluster_id, fence::OldVerdicts{"copy:1", 7}.as_marks(), true};
     cluster.start(id, true);

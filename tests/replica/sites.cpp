@@ -97,6 +97,7 @@ void Sites::crash_all() {
 
 void Sites::adjust(RecoveryPlan& plan, const Forward& forward) {
   plan.forward = forward.distance;
+  plan.holds_format = holds_format;
   plan.clock_ms = clock_origin_ms + world.now().value / 1'000;
   if (forward.floor) plan.set_floors({{"", *std::max(forward.floor, plan.sequences.front().last)}});
 }
@@ -203,6 +204,14 @@ std::optional<std::uint64_t> Sites::issue(std::uint64_t cluster, Kind kind) {
   });
   REQUIRE(world.run_until([&] { return is_answered; }));
   return issued;
+}
+
+std::optional<std::uint64_t> Sites::timestamp(std::uint64_t cluster) {
+  std::optional<timestamp::Answer> answer;
+  at(leader_of(cluster)).services->timestamps.take({}, [&](const auto& given) { answer = given; });
+  REQUIRE(world.run_until([&] { return answer.has_value(); }));
+  const auto* taken = std::get_if<timestamp::Taken>(&*answer);
+  return taken != nullptr ? std::optional(taken->first) : std::nullopt;
 }
 
 bool Sites::resume(std::uint64_t cluster, std::uint64_t last) {

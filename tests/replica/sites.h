@@ -70,6 +70,10 @@ class Sites : public Cluster {
   /// Each asks the cluster's leader, and waits for its answer.
   std::optional<std::uint64_t> issue(std::uint64_t cluster, Kind kind = Kind::kId);
   bool resume(std::uint64_t cluster, std::uint64_t last = 0);
+  std::optional<std::uint64_t> timestamp(std::uint64_t cluster);
+
+  /// The option --hold-format of `recover` and `restore`.
+  bool holds_format = false;
 
  private:
   std::uint64_t found(Node& node, const RecoveryPlan& plan, raft::Term term);

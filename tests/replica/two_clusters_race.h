@@ -61,7 +61,7 @@ class Race {
 
   Random random_;
   const bool has_old_format_ = random_.chance(1, 4);
-  Sites sites_{has_old_format_ ? kPreviousFormat : raft::kNewestLogFormat};
+  Sites sites_{has_old_format_ ? raft::kOldestWrittenLogFormat - 1 : raft::kNewestLogFormat};
   Ledger ledger_{sites_, [this](const std::string& property) { violate(property); }};
   /// By the id of the cluster.
   std::map<std::uint64_t, Site> clusters_{{Sites::kOld, {}}};
