@@ -12,22 +12,23 @@ void ByteWriter::little_endian(Unsigned value) {
 }
 
 void ByteWriter::u16(std::uint16_t value) { little_endian(value); }
-void ByteWriter::u32(std::uint32_t value) { little_endian(value); }
-void ByteWriter::u64(std::uint64_t value) { little_endian(value); }
+[[gnu::flatten]] void ByteWriter::u32(std::uint32_t value) { little_endian(value); }
+[[gnu::flatten]] void ByteWriter::u64(std::uint64_t value) { little_endian(value); }
 
 void ByteWriter::append(std::string_view value) {
   out_.erase(size_).append(value);
   size_ = out_.size();
 }
 
-void ByteWriter::make_room(std::size_t count) {
+[[gnu::noinline]] void ByteWriter::make_room(std::size_t count) {
   constexpr std::size_t kSpareBytesMax = 1'024;
   const std::size_t needed = size_ + count;
   if (needed > out_.capacity()) out_.reserve(std::max(needed, 2 * out_.capacity()));
-  out_.resize(std::min(out_.capacity(), needed + kSpareBytesMax));
+  out_.resize_and_overwrite(std::min(out_.capacity(), needed + kSpareBytesMax),
+                            [](char* /*bytes*/, std::size_t size) { return size; });
 }
 
-std::string ByteWriter::take() {
+[[gnu::flatten]] std::string ByteWriter::take() {
   out_.erase(std::exchange(size_, 0));
   return std::exchange(out_, {});
 }

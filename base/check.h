@@ -114,7 +114,8 @@ template <class A, class B>
 }
 
 template <class Relation, class A, class B>
-void compare(const char* file, int line, const char* expression, const A& a, const B& b) {
+[[gnu::always_inline]] inline void compare(const char* file, int line, const char* expression,
+                                           const A& a, const B& b) {
   if (!Relation::holds(a, b)) [[unlikely]] {
     fail_comparison(file, line, expression, a, b);
   }

@@ -5,7 +5,7 @@
 
 namespace ticketd {
 
-std::uint64_t hash64(std::string_view bytes, std::uint64_t seed) {
+[[gnu::flatten]] std::uint64_t hash64(std::string_view bytes, std::uint64_t seed) {
   return XXH64(bytes.data(), bytes.size(), seed);
 }
 

@@ -62,9 +62,12 @@ if(TICKETD_SOURCES_PER_FILE GREATER 1)
   endif()
 endif()
 
-# GCC collects its garbage at twice this size, in KiB. The default would cost time, and more would
-# cost memory.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # GCC inlines the most useful calls first, until a file has grown by this percentage. Its default
+  # of 40 mostly goes into paths that seldom run.
+  target_compile_options(ticketd_options INTERFACE --param=inline-unit-growth=5)
+  # GCC collects its garbage at twice this size, in KiB. The default would cost time, and more would
+  # cost memory.
   target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=500000)
 endif()
 

@@ -202,7 +202,7 @@ Ready Node::take_ready() {
   return ready;
 }
 
-void Node::recycle(Ready& ready) {
+[[gnu::flatten]] void Node::recycle(Ready& ready) {
   for (Envelope& envelope : ready.messages) {
     if (auto* append = std::get_if<AppendRequest>(&envelope.message)) {
       state_->log.reuse(std::move(append->entries));

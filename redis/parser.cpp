@@ -32,7 +32,7 @@ char shown(char c) { return is_visible(c) ? c : '?'; }
 
 }  // namespace
 
-Parsed Parser::next(std::string_view& input) {
+[[gnu::flatten]] Parsed Parser::next(std::string_view& input) {
   if (whole_) {
     reset();
   }
@@ -103,7 +103,7 @@ void Parser::reset() {
   words_.clear();
 }
 
-Parser::Step Parser::wrong(std::string message) {
+[[gnu::noinline]] Parser::Step Parser::wrong(std::string message) {
   fault_ = std::move(message);
   return Step::kWrong;
 }
@@ -185,7 +185,7 @@ bool Parser::is_batch(std::string_view text) const {
          equals_ignoring_case(text.substr(words_[0].at, words_[0].size), kBatchCommand);
 }
 
-Parser::Step Parser::make_room(std::string_view text) {
+[[gnu::noinline]] Parser::Step Parser::make_room(std::string_view text) {
   const std::size_t count = words_.size() + arguments_left_, size = at_ + length_ + 2;
   if (words_.empty() && length_ == kBatchCommand.size() && admit_) return Step::kWhole;
   if (!is_batch(text)) {
@@ -227,7 +227,7 @@ Parser::Step Parser::scan_data(std::string_view text) {
   return Step::kWhole;
 }
 
-Parser::Step Parser::scan_inline(std::string_view text) {
+[[gnu::noinline]] Parser::Step Parser::scan_inline(std::string_view text) {
   const std::size_t end = text.find('\n', searched_);
   if (std::min(end, text.size()) > limits_.request_bytes) {
     return wrong("too big inline request");

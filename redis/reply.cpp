@@ -14,13 +14,13 @@ constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::size_t kNumberBytes = 24;
 
 template <class Number>
-void append_number(std::string& out, char type, Number number) {
+[[gnu::flatten]] void append_number(std::string& out, char type, Number number) {
   std::array<char, kNumberBytes> line;
   line[0] = type;
   char* end = std::to_chars(line.data() + 1, line.data() + line.size(), number).ptr;
   *end++ = '\r';
   *end++ = '\n';
-  out.append(line.data(), end);
+  out.append(line.data(), static_cast<std::size_t>(end - line.data()));
 }
 
 }  // namespace

@@ -179,7 +179,8 @@ class Service {
 };
 
 /// Combines deadlines for Service::next_deadline().
-inline std::optional<raft::Time> earliest(std::initializer_list<std::optional<raft::Time>> times) {
+[[gnu::always_inline]] inline std::optional<raft::Time> earliest(
+    std::initializer_list<std::optional<raft::Time>> times) {
   std::optional<raft::Time> first;
   for (const auto& each : times) {
     if (each && (!first || *each < *first)) first = each;

@@ -28,7 +28,7 @@ class Ring {
     ++count_;
     return first_ + count_ - 1;
   }
-  Slot& at(std::uint64_t place) {
+  [[gnu::always_inline]] Slot& at(std::uint64_t place) {
     ENSURE_LT(place - first_, count_);
     return slots_[place & (slots_.size() - 1)];
   }
