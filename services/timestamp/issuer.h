@@ -52,7 +52,7 @@ class Issuer {
 
   std::uint64_t bound() const { return bound_; }
   std::uint64_t issued() const { return issued_; }
-  bool is_idle() const { return takes_.empty() && unconfirmed_ == 0; }
+  bool holds_nothing() const { return takes_.empty() && unconfirmed_ == 0; }
   void check_invariants() const;
 
  private:

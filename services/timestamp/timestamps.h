@@ -49,14 +49,16 @@ class Timestamps final : public services::Service, public Api {
   void replaced(raft::Index /*index*/) override { issuer_->replaced(); }
   void fenced(const std::string& why) override { issuer_->forget({services::Reason::kBusy, why}); }
   std::optional<raft::Time> next_deadline() const override { return issuer_->next_deadline(); }
-  bool is_idle() const override { return batches_.empty() && issuer_->is_idle(); }
+  bool is_idle() const override { return batches_.empty() && issuer_->holds_nothing(); }
   void close() override;
 
   services::RequestCounts request_counts() const override { return {0, waiting_}; }
   void write_metrics(metrics::Page& page) const override;
   std::string status() const override;
   void check_invariants() const override;
-  bool holds_nothing() const override { return is_idle() && waiting_ == 0; }
+  bool holds_nothing() const override {
+    return batches_.empty() && sent_ == 0 && waiting_ == 0 && issuer_->holds_nothing();
+  }
 
  private:
   static constexpr std::size_t kWaitingMax = 65'536;
