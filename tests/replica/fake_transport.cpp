@@ -1,6 +1,7 @@
 // The FakeTransport of fakes.h.
 #include <utility>
 
+#include "services/timestamp/state_machine.h"
 #include "tests/replica/fakes.h"
 
 namespace ticketd::replica::testing {
@@ -163,16 +164,17 @@ void FakeTransport::call(raft::MemberId to, net::Call call, raft::Micros timeout
   if (network_.status && std::holds_alternative<net::StatusCall>(call)) {
     return world.after(0, [finish, status = *network_.status] { finish(net::Reply(status)); });
   }
+  const auto* service_call = std::get_if<net::ServiceCall>(&call);
   const bool to_service = std::holds_alternative<net::ChangeCall>(call) ||
                           std::holds_alternative<net::ForwardCall>(call) ||
-                          std::holds_alternative<net::QueryCall>(call);
+                          std::holds_alternative<net::QueryCall>(call) ||
+                          (service_call && service_call->service == timestamp::kServiceNumber);
   network_.service_calls += to_service ? 1 : 0;
   const bool is_lost = to_service && network_.lost_replies > 0;
   const bool is_silent = to_service && network_.silent;
   if (is_lost) --network_.lost_replies;
   raft::Micros delay =
       network_.reply_delay + network_.distance(to.node.value, self_.from.node.value);
-  const auto* service_call = std::get_if<net::ServiceCall>(&call);
   if (service_call != nullptr && service_call->service == LinkTrial::kService) {
     ++network_.paddings;
     delay += network_.padding_delay(self_.from.node.value, to.node.value);
