@@ -23,9 +23,10 @@ ticketd_library(sim WARM PARTS 3
           series/series_workload.cpp
           ticket/audit.cpp ticket/clients.cpp ticket/clients_answers.cpp ticket/clients_requests.cpp
           ticket/ticket_request_kinds.cpp
+          timestamp/timestamp_audit.cpp timestamp/timestamp_workload.cpp
           tree/tree_clients.cpp tree/tree_clients_reads.cpp tree/tree_clients_writes.cpp
           tree/tree_drills.cpp tree/tree_request_kinds.cpp tree/tree_workload.cpp
-  LINKS models replica recovery net store ticket tree lock series services raft base
+  LINKS models replica recovery net store ticket timestamp tree lock series services raft base
         CLI11::CLI11 spdlog::spdlog)
 # One model for each service. tests/services uses them too.
 ticketd_library(models WARM
@@ -50,7 +51,7 @@ ticketd_test(sim TIMEOUT 1500
           unit/durable_state_test.cpp unit/election_checks_test.cpp unit/file_test.cpp
           unit/lock_audit_test.cpp unit/oracle_test.cpp unit/parallel_test.cpp
           unit/partition_test.cpp unit/run_test.cpp unit/scenario_test.cpp
-          unit/series_audit_test.cpp unit/tree_model_test.cpp
+          unit/series_audit_test.cpp unit/timestamp_audit_test.cpp unit/tree_model_test.cpp
   LINKS sim replica net store ticket lock series raft base
   LABELS long)
 ticketd_test_needs_a_core(sim)

@@ -4,6 +4,7 @@
 
 #include "tests/sim/lock/lock_workload.h"
 #include "tests/sim/series/series_workload.h"
+#include "tests/sim/timestamp/timestamp_workload.h"
 #include "tests/sim/tree/tree_workload.h"
 
 namespace ticketd::sim {
@@ -14,6 +15,7 @@ std::span<const WorkloadType> workload_types() {
       tree_workload(),
       lock_workload(),
       series_workload(),
+      timestamp_workload(),
   };
   static_assert(std::size(types) <= kMaxWorkloads);
   return types;

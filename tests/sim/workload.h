@@ -23,6 +23,7 @@
 
 namespace ticketd::replica {
 struct RecoveryPlan;
+struct ReplicaOptions;
 struct ServiceOptions;
 }  // namespace ticketd::replica
 
@@ -52,6 +53,9 @@ class Workload {
   /// Sets the service's options before a process starts. `seed` differs for each start.
   virtual void configure(const Process& /*process*/, std::uint64_t /*seed*/,
                          replica::ServiceOptions& /*options*/) const {}
+  /// Sets the options that the service uses through its Host, before a process starts.
+  virtual void configure_member(const Process& /*process*/,
+                                replica::ReplicaOptions& /*options*/) const {}
   /// Called after every event of a process, so it must be fast.
   virtual void after_event() {}
   /// Called once in a few hundred events, for each running process in turn.

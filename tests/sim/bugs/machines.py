@@ -45,15 +45,16 @@ BUGS = (
         Edit("replica/health/space.cpp", "!peers.is_present(member.id)", "false"),
         ), test="test_replica"),
     Bug("clock-is-read-once", "only the first report of a member's clock counts", (
-        Edit("replica/health/clocks.cpp", "readings_[member] = {status.clock_ms, context_.now()};",
-             "readings_.insert({member, {status.clock_ms, context_.now()}});"),
+        Edit("replica/health/clocks.cpp",
+             "readings_[member] = {status.clock_ms * 1'000, context_.now()};",
+             "readings_.insert({member, {status.clock_ms * 1'000, context_.now()}});"),
         ), test="test_replica"),
     Bug("time-is-confirmed-once", "the first confirmed time decides between two clocks forever", (
-        Edit("replica/health/clocks.cpp", "confirmed_ = {time_ms, context_.now()};",
-             "if (!confirmed_) confirmed_ = {time_ms, context_.now()};"),
+        Edit("replica/health/clocks.cpp", "confirmed_ = {time_us, context_.now()};",
+             "if (!confirmed_) confirmed_ = {time_us, context_.now()};"),
         ), test="test_replica"),
     Bug("reading-stands-still", "the clock of a silent member stops", (
-        Edit("replica/health/clocks.cpp", "reading.shown_at(now)", "reading.clock_ms"),
+        Edit("replica/health/clocks.cpp", "reading.shown_at(now)", "reading.clock_us"),
         ), test="test_replica"),
     Bug("missing-clock-shows-1970", "a member that reports no time outvotes the others", (
         Edit("replica/health/clocks.cpp", "status.clock_ms != 0", "true"),

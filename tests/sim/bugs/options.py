@@ -22,7 +22,8 @@ BAD_JOURNALS = "crashes,io-errors,bit-rot,tiny-limits"
 
 def mix(faults: str, **counts: int) -> tuple[str, ...]:
     """Returns the options for runs with only these faults, by default with only ticket clients."""
-    counts = {"nodes": 3, "tree_clients": 0, "lock_clients": 0, "series_clients": 0} | counts
+    counts = {"nodes": 3, "tree_clients": 0, "lock_clients": 0, "series_clients": 0,
+              "timestamp_clients": 0} | counts
     options = ["--faults", faults]
     for name, count in counts.items():
         options += ["--" + name.replace("_", "-"), str(count)]

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "services/timestamp/state_machine.h"
+
 namespace ticketd::sim {
 
 using raft::Index;
@@ -240,7 +242,9 @@ void Oracle::catch_up(Index commit, Term term, std::uint32_t process) {
       const StoredEntry& stored = durable->log[next - (durable->compacted.index + 1)];
       const std::uint64_t before_us = reference.model().stamp_us();
       append(stored, term);
-      if (stored.entry.type == raft::EntryType::kCommand) {
+      // A raise of the timestamps' bound carries no replicated time.
+      if (stored.entry.type == raft::EntryType::kCommand &&
+          reference.payload().front() != timestamp::kServiceNumber) {
         check_stamp(stored.entry.term, before_us);
       }
     }

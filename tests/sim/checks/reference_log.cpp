@@ -4,10 +4,24 @@
 #include <utility>
 
 #include "replica/services.h"
+#include "services/fence/state_machine.h"
 #include "services/series/state_machine.h"
+#include "services/timestamp/state_machine.h"
 #include "tests/sim/violation.h"
 
 namespace ticketd::sim {
+
+namespace {
+
+/// Returns the log format that must be active before this command is written.
+raft::LogFormat format_of_command(std::string_view command) {
+  if (command.front() == timestamp::kServiceNumber) return raft::kTimestampsSince;
+  const std::optional<fence::Decisions> decisions = fence::decode_command(command);
+  if (decisions && !decisions->old_addresses.all.empty()) return raft::kOldAddressesSince;
+  return raft::kOldestLogFormat;
+}
+
+}  // namespace
 
 std::optional<std::string> ReferenceLog::Records::find(std::string_view key) {
   const auto found = records_.find(key);
@@ -115,6 +129,10 @@ void ReferenceLog::check_configuration_step(const raft::ConfigurationAt& next) c
 void ReferenceLog::apply(const raft::Entry& entry) {
   auto decoded = replica::machines().decode(entry.payload.view());
   require(decoded.ok(), "entry ", entry.index, " is committed but cannot be decoded");
+  const raft::Configuration& members = configurations_.back().configuration;
+  const raft::LogFormat needed = format_of_command(entry.payload.view());
+  require(members.empty() || members.log_format() >= needed, "entry ", entry.index,
+          " needs log format ", needed, ", which is not active");
   payload_ = entry.payload;
   command_ = *std::move(decoded);
   written_stamp_us_ = command_->time_us();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replica/replica.h"
+#include "services/timestamp/state_machine.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/violation.h"
 
@@ -74,8 +75,11 @@ void Drills::drill(bool is_enabled, const std::function<void()>& action) {
 void Drills::require_equal_statuses() {
   const std::vector<Process*> members = running();
   // The status of the ticket service has no totals, only the refusals that this member has seen.
+  // That of timestamps depends on the member's clock.
   const auto totals = [](const services::Service* service) {
-    return service->machine().number() == ticket::kCommandType ? "" : service->status();
+    const std::uint8_t number = service->machine().number();
+    const bool is_own = number == ticket::kCommandType || number == timestamp::kServiceNumber;
+    return is_own ? "" : service->status();
   };
   const auto agrees = [&](const Process* member) {
     return std::ranges::equal(member->all_services(), members.front()->all_services(), {}, totals,

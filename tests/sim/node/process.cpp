@@ -196,6 +196,7 @@ void Process::make_member() {
   options.applied_bytes_per_turn = simulation_.knobs.applied_bytes_per_turn;
   options.unapplied_bytes_max = simulation_.knobs.unapplied_bytes_max;
   options.verify_after = options.raft.seed % (1 + options.verify_interval);
+  for (const auto& workload : simulation_.workloads) workload->configure_member(*this, options);
   replica::ReplicaCallbacks callbacks;
   callbacks.verified = [this] { ++simulation_.statistics.verifications; };
   callbacks.ended = [this](replica::End why, const std::string& message) { ended(why, message); };
