@@ -153,7 +153,7 @@ std::string keep_preview(const KeepPlan& plan, const KeepCommand& command) {
     return other.numbers && other.numbers->uses_timestamps();
   };
   if (std::ranges::any_of(plan.others, has_timestamps)) {
-    text += "Timestamps continue above those of the other cluster.\n";
+    text += "Timestamps continue above the other cluster's.\n";
   }
   if (plan.report.stop() == Stop::kEverything) {
     if (plan.own.uses_locks) text += "Holders lose their locks. Fencing numbers move forward.\n";

@@ -135,8 +135,8 @@ std::string services_preview(const replica::RecoveryPlan& plan) {
   }
   if (plan.uses_timestamps()) {
     text +=
-        "Timestamps continue from the clock, whatever --forward is. None repeats if the clocks are\n"
-        "right.\n";
+        "Timestamps continue from the clock, whatever --forward is. None repeats if the clocks\n"
+        "are right.\n";
   }
   if (plan.uses_locks) {
     text +=

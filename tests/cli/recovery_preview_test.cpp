@@ -101,7 +101,7 @@ TEST_CASE("previews mention timestamps only if they were used") {
   plan.add_record({std::string(timestamp::kBoundKey), timestamp::encode_number(9)});
   kept.others.front().numbers = plan;
   CHECK(mentions(services_preview(plan), "Timestamps continue from the clock"));
-  CHECK(mentions(keep_preview(kept, {}), "Timestamps continue above those of the other"));
+  CHECK(mentions(keep_preview(kept, {}), "Timestamps continue above the other cluster's"));
 }
 
 TEST_CASE("keep offers to outwait lock holders only if their cluster renews no locks") {
