@@ -126,7 +126,7 @@ class ReturningSite(TwoClustersTest):
         self.lose_site()
         restored = self.restore(self.machine()).rejoin()
         other = self.machine().join(restored)
-        self.assert_exit(0, restored.ticketd("leave"))
+        self.assert_exit(0, ticketd("leave", "--path", restored.directory))
         self.boot()
         self.assert_stopped(EVERYTHING, *self.old)
         self.assert_serves(self.resume(other))

@@ -145,7 +145,7 @@ class Timestamps(UpgradeTest):
         cluster = self.new_cluster(0, "--hold-format")
         first, second = cluster.add(1).start(), cluster.add(2)
         second.program = releases.last_program()
-        self.assertEqual(0, ticket(second.join(first)))
+        self.assertEqual(1, ticket(second.join(first)))
         self.assert_refused(first)
 
 

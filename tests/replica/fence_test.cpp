@@ -108,7 +108,7 @@ TEST_CASE("a cluster finds the old site without the node that was restored or re
 
 TEST_CASE("the state has the newest old addresses, and without any it keeps its bytes") {
   fence::Decisions decisions;
-  CHECK(services::encoded(decisions) == std::string(2, '\0'));
+  CHECK(fence::encode_command(decisions) == std::string{'f', 1, 0, 0});
   for (std::uint64_t id = 0; id <= fence::kOldAddressesMax; ++id) {
     decisions.add({.old_addresses = {{address_of(id), address_of(1)}}});
   }
