@@ -183,7 +183,7 @@ class TimestampWorkload final : public Workload {
               "a request for a timestamp is never answered");
       if (const auto* taken = std::get_if<timestamp::Taken>(&*answer)) return taken->first;
       require(simulation_.events.now() < deadline, "after the end of the faults, a timestamp is ",
-              text_of(response_of(*answer)), " at process ", process.index());
+              sim::text_of(response_of(*answer)), " at process ", process.index());
       simulation_.run_for(100 * kMillisecond);
     }
   }
