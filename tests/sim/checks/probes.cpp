@@ -76,7 +76,10 @@ void Probes::add(Process& process, std::string what, ticket::Query query, bool s
 void Probes::run() {
   // Allow time for two attempts, because the first one may be lost if the leader dies. The longest
   // wait in 300 runs was 2.2 s.
-  const Micros bound = kSpaceReportAge + 2 * simulation_.knobs.request_timeout;
+  // A connection stays blocked behind a frame that was sent during a clog, even after the faults.
+  const Micros now = simulation_.events.now();
+  const Micros clogged = std::max(now, simulation_.network.clogged_until()) - now;
+  const Micros bound = clogged + kSpaceReportAge + 2 * simulation_.knobs.request_timeout;
   const bool done = simulation_.run_until([this] { return all_done(); }, bound);
   simulation_.statistics.probes += probes_.size();
   if (!done) fail("requests do not succeed after the end of the faults:", refusals());
