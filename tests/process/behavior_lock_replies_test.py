@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# ctest: long slow
+# ctest: slow
 """The table of behavior: locks at slow, silent or broken nodes. See support/behavior.py."""
 
 import json

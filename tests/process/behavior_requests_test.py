@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# ctest: long slow
+# ctest: slow
 """The table of behavior: retries, failover, and many calls at once. See support/behavior.py."""
 
 import contextlib

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# ctest: long slow
+# ctest: slow
 """The tables of Django's models keep their numbers on PostgreSQL and SQLite: whatever writes a row,
 and after migrations.
 

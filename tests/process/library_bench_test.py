@@ -1,5 +1,4 @@
 #!/usr/bin/python3
-# ctest: long
 """Runs bench/libraries briefly, and checks that a failed or wrong call ends it."""
 
 import contextlib

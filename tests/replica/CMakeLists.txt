@@ -2,11 +2,11 @@ ticketd_library(replica_fixture COLD SOURCES cluster.cpp fake_transport.cpp fake
   LINKS replica recovery spdlog::spdlog)
 ticketd_library(sites_fixture COLD SOURCES keep_run.cpp sites.cpp LINKS replica_fixture)
 
-ticketd_test(replica_recovery GROUP recovery COSTLY
+ticketd_test(replica_recovery GROUP recovery
   SOURCES recovery_history_test.cpp recovery_test.cpp restoration_test.cpp
   LINKS recovery store_fixture store)
 
-ticketd_test(replica SLOW_CASES COSTLY
+ticketd_test(replica SLOW_CASES
   SOURCES backups_test.cpp callers_test.cpp cluster_traffic_test.cpp entry_latency_test.cpp duplicate_filter_test.cpp
           forwarder_test.cpp founding_test.cpp member_book_test.cpp replica_await_test.cpp replica_formats_test.cpp replica_founding_test.cpp
           replica_leader_calls_test.cpp replica_locks_test.cpp replica_members_test.cpp replica_operations_test.cpp replica_sequences_test.cpp
@@ -22,7 +22,7 @@ ticketd_test(replica_models GROUP recovery COSTLY
   SOURCES conditions_model_test.cpp limits_model_test.cpp waiting_model_test.cpp
   LINKS replica_fixture)
 
-ticketd_test(replica_fence GROUP fence COSTLY SOURCES fence_test.cpp fenced_clients_test.cpp keep_test.cpp
+ticketd_test(replica_fence GROUP fence SOURCES fence_test.cpp fenced_clients_test.cpp keep_test.cpp
   LINKS sites_fixture)
 
 ticketd_test(replica_two_clusters GROUP fence COSTLY
