@@ -16,7 +16,7 @@ inline constexpr std::size_t kVarintBytesMax = 10;
 
 /// Like memcpy(), but returns the end of the copy. Most keys and fields are so short that the call
 /// would cost more than the copy, so it moves their two ends, which may overlap.
-inline char* copy_bytes(std::string_view from, char* to) {
+[[gnu::flatten]] inline char* copy_bytes(std::string_view from, char* to) {
   const std::size_t size = from.size();
   const auto copy_ends = [&](std::size_t bytes) {
     std::memcpy(to, from.data(), bytes);

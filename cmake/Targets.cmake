@@ -64,8 +64,9 @@ endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC inlines the most useful calls first, until a file has grown by this percentage. Its default
-  # of 40 mostly goes into paths that seldom run.
-  target_compile_options(ticketd_options INTERFACE --param=inline-unit-growth=5)
+  # of 40 mostly goes into paths that seldom run, except in the event loop.
+  set(is_asio $<STREQUAL:$<TARGET_PROPERTY:NAME>,third_party_asio>)
+  target_compile_options(ticketd_options INTERFACE --param=inline-unit-growth=$<IF:${is_asio},40,5>)
   # GCC collects its garbage at twice this size, in KiB. The default would cost time, and more would
   # cost memory.
   target_compile_options(ticketd_options INTERFACE --param=ggc-min-heapsize=500000)
