@@ -185,6 +185,9 @@ void Replica::ask_leader(const services::StateMachine& machine, std::string requ
       return done(services::Unknown{"the leader did not answer in time"});
     }
     if (error->code == Reason::kBusy) return done(services::Refusal{Reason::kBusy, error->message});
+    if (error->code == Reason::kRefused) {  // the leader's release does not know this request
+      return done(services::Refusal{Reason::kBusy, std::string(services::kNeedsNewerFormat)});
+    }
     done(services::Refusal{Reason::kNoLeader, "no leader accepted the request in time"});
   };
   leader_calls_.ask(net::ServiceCall{machine.number(), std::move(request)}, timeout, idempotent,

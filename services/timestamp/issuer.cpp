@@ -48,16 +48,16 @@ void Issuer::give_numbers(std::uint64_t count, raft::Time deadline, Reply reply)
   if (!memory_) {
     // Count from the election, so that a first take long after it is not ahead of the clock.
     const raft::Micros since = now - open_since_.value_or(now);
-    const std::uint64_t ahead = host_.clock_us() + kLeadUs;
+    const std::uint64_t clock = host_.clock_us(), ahead = clock + kLeadUs;
     memory_ = {.next = std::max(bound_, ahead - std::min(ahead, since)) + 1,
                .proposed = bound_,
-               .pace = bound_ - std::min(bound_, kLeadUs),
+               .pace = std::max(clock, bound_ - std::min(bound_, kLeadUs)),
                .paced_at = now};
   }
   const std::uint64_t first = std::max(read_clock(), memory_->next);
   const std::uint64_t last = first + count - 1;
   const raft::Micros wait = last - std::min(last, memory_->limit());
-  if (now + 2 * wait >= deadline) {  // the pace may run at half speed
+  if (wait > 0 && now + 2 * wait >= deadline) {  // the pace may run at half speed
     return reply(Refusal{Reason::kBusy,
                          "clients are asking for more than a million timestamps per second; try "
                          "again, or take these ids from a sequence"});

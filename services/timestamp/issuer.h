@@ -12,7 +12,7 @@
 
 namespace ticketd::timestamp {
 
-/// Timestamps are never further ahead of the clock than this, unless the clock has gone back.
+/// How far timestamps may be ahead of a clock that has not gone back. An election may add kStepUs.
 inline constexpr std::uint64_t kLeadUs = 2'000'000;
 /// The bound stays this far ahead of the timestamps, even when they are kLeadUs ahead of the clock.
 inline constexpr std::uint64_t kStepUs = 50'000;

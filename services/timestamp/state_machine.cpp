@@ -66,7 +66,7 @@ bool StateMachine::accepts(std::string_view key, std::string_view value) const {
   return key == kBoundKey && decode_number(value);
 }
 
-/// `records` may have the bounds of several clusters. What no data shows is covered by the clock.
+/// `records` may have the bounds of several clusters. The clock covers the timestamps of lost data.
 std::vector<std::string> StateMachine::recovery(const std::vector<services::Record>& records,
                                                 const services::Resumed& at) const {
   std::optional<std::uint64_t> bound;

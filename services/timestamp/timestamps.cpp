@@ -8,7 +8,6 @@
 #include "base/text/format.h"
 #include "services/call_encoding.h"
 #include "services/fields.h"
-#include "services/verdict.h"
 
 namespace ticketd::timestamp {
 
@@ -31,15 +30,6 @@ Refusal behind(std::uint64_t first) {
                     "its nodes are right. If they are, your highest is from the future: wait until "
                     "then, because timestamps cannot be moved",
                     first)};
-}
-
-/// A leader of the last release accepts no call to this service. Ask it anyway, because this member
-/// may only be catching up. A member without a log has the oldest format.
-Answer explained(Answer answer, raft::LogFormat format) {
-  const auto* refusal = std::get_if<Refusal>(&answer);
-  const bool is_old = format > raft::kOldestLogFormat && format < raft::kTimestampsSince;
-  if (!is_old || refusal == nullptr || refusal->why != Reason::kNoLeader) return answer;
-  return Refusal{Reason::kBusy, std::string(services::kNeedsNewerFormat)};
 }
 
 }  // namespace
@@ -76,7 +66,7 @@ void Timestamps::send_batches() {
     const auto replied = [this, call = first_call_ + sent_++](const services::LeaderReply& reply) {
       if (call < first_call_) return;
       Batch& asked = batches_[call - first_call_];
-      asked.answer = explained(answer_in(reply, asked.count), host_->log_format());
+      asked.answer = answer_in(reply, asked.count);
       answer_batches();
     };
     const raft::Micros left = batch.deadline - std::min(batch.deadline, host_->now());
@@ -144,7 +134,7 @@ void Timestamps::propose() {
 
 /// Only the bound needs an entry, so requests go on while the disk is busy.
 void Timestamps::hold_back() {
-  send_batches();
+  if (waiting_ > 0) send_batches();
   issuer_->answer_due();
 }
 

@@ -17,7 +17,7 @@
 
 namespace ticketd::timestamp {
 
-/// What a member reports once its cluster has issued a timestamp.
+/// A member's part of the status. Absent until its cluster has issued a timestamp.
 struct Report {
   std::uint64_t bound = 0;
   /// How far the next timestamp may be ahead of the clock, beyond the usual kLeadUs.

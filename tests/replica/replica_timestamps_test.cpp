@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "services/verdict.h"
 #include "tests/replica/cluster.h"
 
 namespace ticketd::replica::testing {
@@ -50,6 +51,15 @@ TEST_CASE_FIXTURE(ThreeWithTimestamps, "a follower's requests for timestamps sha
   for (std::size_t i = 0; i < firsts.size(); ++i) CHECK(firsts[i] == firsts[0] + 10 * i);
   CHECK(network.service_calls == calls + 1);
   CHECK(log_end() == before + 1);
+}
+
+TEST_CASE_FIXTURE(ThreeWithTimestamps, "a request that the leader does not know needs an upgrade") {
+  std::optional<services::LeaderReply> reply;
+  at(follower())
+      .replica->ask_leader(timestamp::StateMachine(), "a later kind", kSecond, true,
+                           [&reply](const auto& given) { reply = given; });
+  REQUIRE(world.run_until([&reply] { return reply.has_value(); }));
+  CHECK(verdict_of(std::get<services::Refusal>(*reply)) == services::Verdict::kOldLogFormat);
 }
 
 TEST_CASE_FIXTURE(ThreeWithTimestamps, "a follower asks again if a timestamp is lost on its way") {

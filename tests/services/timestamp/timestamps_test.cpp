@@ -109,16 +109,12 @@ TEST_CASE_FIXTURE(Merging, "a client may ask for the next timestamp while it get
   CHECK(answers.next() == "101+3");
 }
 
-TEST_CASE_FIXTURE(Merging, "an older log format explains a refusal, but stops no timestamp") {
-  format = raft::kTimestampsSince - 1;
-  ask_in_turns(3);
+TEST_CASE_FIXTURE(Merging, "a member that is catching up leaves the log format to the leader") {
+  format = raft::kOldestLogFormat;
+  ask_in_turns(2);
   grant(0, 100);
   calls[1].reply(services::Refusal{});
-  CHECK(answers.next() == "100+1 busy");
-  CHECK(answers.message.contains("ticketd upgrade"));
-  format = raft::kOldestLogFormat;  // as at a member that has no log yet
-  calls[2].reply(services::Refusal{});
-  CHECK(answers.next() == "no-leader");
+  CHECK(answers.next() == "100+1 no-leader");
 }
 
 TEST_CASE_FIXTURE(Merging, "a member limits the requests for timestamps that wait") {
