@@ -49,9 +49,10 @@ void Issuer::give_numbers(std::uint64_t count, raft::Time deadline, Reply reply)
     // Count from the election, so that a first take long after it is not ahead of the clock.
     const raft::Micros since = now - open_since_.value_or(now);
     const std::uint64_t clock = host_.clock_us(), ahead = clock + kLeadUs;
+    // The pace omits the step that the last leader may have added. Short terms would pile them up.
     memory_ = {.next = std::max(bound_, ahead - std::min(ahead, since)) + 1,
                .proposed = bound_,
-               .pace = std::max(clock, bound_ - std::min(bound_, kLeadUs)),
+               .pace = std::max(clock, bound_ - std::min(bound_, kLeadUs + kStepUs)),
                .paced_at = now};
   }
   const std::uint64_t first = std::max(read_clock(), memory_->next);

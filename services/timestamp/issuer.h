@@ -12,7 +12,7 @@
 
 namespace ticketd::timestamp {
 
-/// How far timestamps may be ahead of a clock that has not gone back. An election may add kStepUs.
+/// How far timestamps may be ahead of a clock that has not gone back.
 inline constexpr std::uint64_t kLeadUs = 2'000'000;
 /// The bound stays this far ahead of the timestamps, even when they are kLeadUs ahead of the clock.
 inline constexpr std::uint64_t kStepUs = 50'000;

@@ -36,10 +36,12 @@ class LostData(ProcessTest):
         """Waits until the timestamps are above each bound that the nodes have stored so far."""
         load.wait_beyond(now_us() + LEAD_US + SECOND_US // 2)
 
-    def test_an_empty_cluster_continues_after_one_that_had_just_elected_its_leader(self):
+    def test_an_empty_cluster_continues_after_one_with_many_short_terms(self):
         with TimestampLoad(self.nodes) as load:
             load.wait_served(*self.nodes)
-            self.cluster.lead(self.cluster.followers()[0])
+            for node in self.nodes * 5:
+                self.cluster.lead(node)
+                self.assertLessEqual(timestamp(node), now_us() + LEAD_US)
             load.wait_served(*self.nodes)
             self.lose(*self.nodes)
             self.grow_from(self.nodes[0].start())

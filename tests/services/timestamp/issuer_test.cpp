@@ -160,13 +160,26 @@ TEST_CASE_FIXTURE(Issuing, "after the clock was set back, timestamps go on at ha
   CHECK(take() == "10000001+1");
   elect_again();
   CHECK(take(100).empty());
-  pass(199);
+  pass(2 * kStepUs + 199);
+  commit();
   CHECK(answers.next().empty());
   pass(1);
   CHECK(answers.next() == "12000001+100");
   const Report report = Report::decode(service.status()).value();
-  CHECK(report.bound == kStartUs + 12'050'000);
-  CHECK(report.ahead_s == 3'600);
+  CHECK(report.bound == kStartUs + 12'050'099);
+  CHECK(report.ahead_s == 3'599);
+}
+
+TEST_CASE_FIXTURE(Elected, "short terms do not drive timestamps further ahead of the clock") {
+  for (int term = 0; term < 20; ++term) {
+    std::string answer = take();
+    for (; answer.empty(); answer = answers.next()) {
+      pass(1'000);
+      commit();
+    }
+    REQUIRE(std::stoull(answer) <= wall_us - kStartUs + kLeadUs);
+    elect_again();
+  }
 }
 
 TEST_CASE_FIXTURE(Issuing, "a leader that wins again forgets its next timestamp") {
@@ -181,7 +194,8 @@ TEST_CASE_FIXTURE(Issuing, "a leader that wins again forgets its next timestamp"
     apply(Raise(kStartUs + 50'000'000, false).encode());
     elect_again();
     CHECK(take().empty());
-    pass(2);
+    pass(2 * kStepUs + 2);
+    commit();
     CHECK(answers.next() == "50000001+1");
   }
   SUBCASE("and begins above the bound in a snapshot") {
@@ -189,7 +203,8 @@ TEST_CASE_FIXTURE(Issuing, "a leader that wins again forgets its next timestamp"
     service.replaced(raft::Index(9));
     elect_again();
     CHECK(take().empty());
-    pass(2);
+    pass(2 * kStepUs + 2);
+    commit();
     CHECK(answers.next() == "50000001+1");
   }
 }
@@ -236,7 +251,8 @@ TEST_CASE_FIXTURE(Issuing, "timestamps continue above a bound that another clust
   apply(Raise(kStartUs + 60'000'000, true).encode());
   CHECK(answers.next() == "no-leader");
   CHECK(take().empty());
-  pass(2);
+  pass(2 * kStepUs + 2);
+  commit();
   CHECK(answers.next() == "60000001+1");
 }
 

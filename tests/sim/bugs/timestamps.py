@@ -31,7 +31,7 @@ BUGS = (
     _bug("timestamp-ignores-bound", "a new leader trusts its clock, and ignores the bound",
          mix("clocks,transfers,crashes", timestamp_clients=2),
          (BEGINNING, "ahead - std::min(ahead, since) + 1"),
-         ("std::max(clock, bound_ - std::min(bound_, kLeadUs))", "clock")),
+         ("std::max(clock, bound_ - std::min(bound_, kLeadUs + kStepUs))", "clock")),
     _bug("timestamp-begins-at-clock", "a new cluster may repeat the last two seconds of a lost one",
          NO_FAULTS, (BEGINNING, "bound_ + 1")),
     _bug("timestamp-without-pace", "a flood of requests drives timestamps far ahead of the clock",

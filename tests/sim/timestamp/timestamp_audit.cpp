@@ -14,13 +14,8 @@ void TimestampAudit::leads(raft::Term term, std::uint64_t clock_us, std::uint64_
   if (clock_us != now_us) misled_.insert(term);
 }
 
-void TimestampAudit::committed(raft::Index index, raft::Term term, std::uint64_t bound,
-                               std::uint64_t now_us) {
-  if (bound <= this->bound()) return;
-  if (raises_.empty() || raises_.back().term != term) {
-    excess_ends_us_ = std::max(excess_ends_us_, now_us) + 2 * timestamp::kStepUs;
-  }
-  raises_.push_back({index, term, bound});
+void TimestampAudit::committed(raft::Index index, raft::Term term, std::uint64_t bound) {
+  if (bound > this->bound()) raises_.push_back({index, term, bound});
 }
 
 std::uint64_t TimestampAudit::bound_at(raft::Index index) const {
@@ -72,8 +67,8 @@ void TimestampAudit::check_order(const Sent& sent, const timestamp::Taken& taken
 /// from repeating any. They hold in each term, because a leader cannot know of a disaster.
 void TimestampAudit::check_time(const Sent& sent, const timestamp::Taken& taken,
                                 std::uint64_t now_us) const {
-  require(taken.last() <= now_us + timestamp::kLeadUs + excess_us(now_us), "timestamp ",
-          taken.last(), " is ", taken.last() - now_us, " us ahead of the time");
+  require(taken.last() <= now_us + timestamp::kLeadUs, "timestamp ", taken.last(), " is ",
+          taken.last() - now_us, " us ahead of the time");
   // A leader begins above the bound, so only the one that raised it may issue this timestamp.
   const raft::Term term = std::ranges::lower_bound(raises_, taken.first, {}, &Raised::bound)->term;
   if (misled_.contains(term)) return;
@@ -82,12 +77,6 @@ void TimestampAudit::check_time(const Sent& sent, const timestamp::Taken& taken,
   const std::uint64_t earliest = elected_at_us_.at(term) + timestamp::kLeadUs + 1;
   require(taken.first >= earliest, "timestamp ", taken.first, " is below the bound of term ", term,
           ", whose leader must begin at ", earliest);
-}
-
-/// The bound may be a step beyond the lead, and a new term or the end of a fence continues there.
-/// These steps add up if terms are short, and wear off at half the speed of the clock.
-std::uint64_t TimestampAudit::excess_us(std::uint64_t now_us) const {
-  return timestamp::kStepUs + (std::max(excess_ends_us_, now_us) - now_us) / 2;
 }
 
 }  // namespace ticketd::sim

@@ -32,7 +32,7 @@ class TimestampAudit {
   /// Call this whenever a process leads, from its election on. `clock_us` is the clock that it
   /// uses.
   void leads(raft::Term term, std::uint64_t clock_us, std::uint64_t now_us);
-  void committed(raft::Index index, raft::Term term, std::uint64_t bound, std::uint64_t now_us);
+  void committed(raft::Index index, raft::Term term, std::uint64_t bound);
   /// Call this in the order in which the requests reach each process.
   Sent send(const timestamp::Request& request, std::uint32_t process, std::uint64_t now_us);
   void answered(const Sent& sent, const timestamp::Answer& answer, std::uint64_t now_us);
@@ -54,7 +54,6 @@ class TimestampAudit {
 
   void check_order(const Sent& sent, const timestamp::Taken& taken);
   void check_time(const Sent& sent, const timestamp::Taken& taken, std::uint64_t now_us) const;
-  std::uint64_t excess_us(std::uint64_t now_us) const;
 
   const bool has_good_clocks_;
   /// The entries that have raised the bound, in order.
@@ -67,8 +66,6 @@ class TimestampAudit {
   std::map<raft::Term, std::uint64_t> elected_at_us_;
   /// The terms whose leader's clock was outvoted by reports that had been held up.
   std::set<raft::Term> misled_;
-  /// See excess_us().
-  std::uint64_t excess_ends_us_ = 0;
 };
 
 }  // namespace ticketd::sim

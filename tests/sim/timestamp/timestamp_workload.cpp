@@ -44,7 +44,7 @@ class TimestampWorkload final : public Workload {
     const auto* raise = dynamic_cast<const timestamp::Raise*>(&command);
     if (raise == nullptr) return;
     const raft::Index index = reference().last();
-    audit_.committed(index, reference().term(index), raise->bound(), now_us());
+    audit_.committed(index, reference().term(index), raise->bound());
   }
   void stop() override { is_stopped_ = true; }
   WorkloadCounts counts() const override {

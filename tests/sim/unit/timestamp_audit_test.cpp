@@ -20,7 +20,7 @@ struct RaisedBound {
   }
   void elect(std::uint64_t term, std::uint64_t at_us, std::uint64_t bound) {
     audit.leads(raft::Term(term), at_us, at_us);
-    audit.committed(raft::Index(10 * term), raft::Term(term), bound, at_us);
+    audit.committed(raft::Index(10 * term), raft::Term(term), bound);
   }
   TimestampAudit::Sent send(std::uint32_t process, const timestamp::Request& request = {}) {
     return audit.send(request, process, now_us);
@@ -87,8 +87,8 @@ TEST_CASE("with wrong clocks, a timestamp may be anything up to the committed bo
 TEST_CASE_FIXTURE(RaisedBound, "with good clocks, a timestamp must be close to the time") {
   CHECK(verdict(send(0), 9'999'999).contains("before its request"));
   CHECK(verdict(send(0), 10'000'000).empty());
-  CHECK(verdict(send(0), 12'050'000).empty());
-  CHECK(verdict(send(0), 12'050'001).contains("ahead"));
+  CHECK(verdict(send(0), 12'000'000).empty());
+  CHECK(verdict(send(0), 12'000'001).contains("ahead"));
   audit.leads(raft::Term(1), 4'000'000, now_us);
   CHECK(verdict(send(0), 9'999'999).empty());
 }
@@ -97,9 +97,9 @@ TEST_CASE_FIXTURE(RaisedBound, "each term's timestamps must begin two seconds af
   now_us = 30'000'000;
   elect(2, now_us, 40'000'000);
   CHECK(verdict(send(0), 32'000'000).contains("must begin"));
+  CHECK(verdict(send(0), 32'000'001).contains("ahead"));
+  ++now_us;
   CHECK(verdict(send(0), 32'000'001).empty());
-  CHECK(verdict(send(0), 32'100'000).empty());
-  CHECK(verdict(send(0), 32'100'001).contains("ahead"));
 }
 
 /// Commits the command in a new cluster with this log format.
