@@ -57,6 +57,7 @@ NOT_FOLLOWED = {
     "returning_site_test.py runs it": {"fence_text": "backup, drop, join, keep"},
     "keep_test.py runs it": {
         "commands_keep": "backup, drop", "commands_recover": "keep", "keep_preview": "keep"},
+    "tests/replica/keep_test.cpp follows it": {"keep": "upgrade"},
     "upgrade_test.py runs it": {"verdict": "upgrade", "view": "upgrade"},
     "the tests of series run it": {
         "commands_series": "series void", "commands_continue": "series continue",
