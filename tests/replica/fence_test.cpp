@@ -106,6 +106,34 @@ TEST_CASE("a cluster finds the old site without the node that was restored or re
   }
 }
 
+TEST_CASE("after a second disaster, a cluster finds both old sites without its first node") {
+  for (const bool is_restored : {false, true}) {
+    CAPTURE(is_restored);
+    FenceSites sites;
+    sites.crash_all();
+    const std::uint64_t second = sites.recover(Sites::kLearner, {});
+    sites.restart(Sites::kLearner);
+    REQUIRE((sites.join(5) && sites.join(6)));
+    sites.world.run_for(2 * kSecond);
+
+    // This data already has the first site's addresses, but not those of the second.
+    const DurableState backup = sites.at(6).disk->backup();
+    sites.crash_all();
+    const std::uint64_t third = is_restored ? sites.restore(6, backup, {}) : sites.recover(6, {});
+    sites.restart(6);
+    REQUIRE((sites.join(7) && sites.join(8)));
+    sites.world.run_for(2 * kSecond);
+    sites.crash(6);
+    sites.leader_of(third);
+
+    sites.restart(5);
+    CHECK(sites.stop_of(second) == Stop::kEverything);
+    sites.crash(5);
+    sites.restart(1);
+    CHECK(sites.stop_of(Sites::kOld) == Stop::kEverything);
+  }
+}
+
 TEST_CASE("the state has the newest old addresses, and without any it keeps its bytes") {
   fence::Decisions decisions;
   CHECK(fence::encode_command(decisions) == std::string{'f', 1, 0, 0});
