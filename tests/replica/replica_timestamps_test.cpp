@@ -71,7 +71,7 @@ TEST_CASE_FIXTURE(ThreeWithTimestamps, "a follower asks again if a timestamp is 
 
 TEST_CASE_FIXTURE(ThreeWithTimestamps, "a leader whose clock is days ahead moves no timestamp") {
   const std::uint64_t leader = await_leader();
-  at(leader).clock_origin_ms += 4 * 24 * 3'600'000;
+  at(leader).clock_origin_ms += std::uint64_t{4} * 24 * 3'600'000;
   for (int i = 0; i < 50; ++i, world.run_for(kSecond / 10)) REQUIRE(is_prompt_and_exact(leader));
   crash(leader);
   const std::uint64_t at_successor = take_timestamp(await_leader());

@@ -30,6 +30,7 @@ struct Merging : FakeHost {
   }
   std::vector<std::uint64_t> counts() const {
     std::vector<std::uint64_t> asked;
+    asked.reserve(calls.size());
     for (const Call& call : calls) asked.push_back(call.count);
     return asked;
   }

@@ -106,7 +106,7 @@ class TimestampWorkload final : public Workload {
 
   /// The true time at which a run begins, in 2027.
   static constexpr std::uint64_t kBeginningUs = 1'800'000'000'000'000;
-  static constexpr Micros kErrorMax = 4 * 24 * 3'600 * kSecond;
+  static constexpr Micros kErrorMax = kSecond * 3'600 * 24 * 4;
 
   std::uint64_t now_us() const { return kBeginningUs + simulation_.events.now(); }
   const ReferenceLog& reference() const { return simulation_.oracle.reference; }
