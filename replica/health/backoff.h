@@ -12,9 +12,12 @@ class Backoff {
  public:
   explicit Backoff(raft::Micros shortest) : shortest_(shortest) {}
 
-  void begin(raft::Time now) {
+  void begin(raft::Time now) { begin(now, now); }
+  /// For a remedy that takes time. That time does not make the last pause seem long ago.
+  void begin(raft::Time now, raft::Time remedy_began) {
     const raft::Micros longest = kGrowthMax * shortest_;
-    length_ = now > until_ + longest ? shortest_ : std::clamp(2 * length_, shortest_, longest);
+    const bool is_first = remedy_began > until_ + longest;
+    length_ = is_first ? shortest_ : std::clamp(2 * length_, shortest_, longest);
     until_ = now + length_;
   }
   bool lasts(raft::Time now) const { return now < until_; }

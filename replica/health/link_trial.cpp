@@ -33,8 +33,8 @@ void LinkTrial::follow() {
   deposed_.reset();
   if (run_ && is_over(now)) {
     if (!run_->majority_took) congested_at_ = now;
+    after_run_.begin(now, run_->began);
     run_.reset();
-    after_run_.begin(now);
   }
   follow_congestion(now);
   if (const auto leader = context_.node.leader(); leader && is_late(*leader)) begin(now);

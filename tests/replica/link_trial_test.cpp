@@ -124,6 +124,18 @@ TEST_CASE_FIXTURE(Trials, "a slow leader is replaced once the followers' links h
   CHECK(elects());
 }
 
+TEST_CASE("the pause between trials grows, however long each trial takes") {
+  for (const raft::Micros trial : {raft::Micros{0}, 100 * kSecond}) {
+    Backoff pause(kSecond);
+    raft::Time now(1'000 * kSecond);
+    for (const raft::Micros seconds : {1U, 2U, 4U, 8U, 16U, 16U}) {
+      pause.begin(now + trial, now);
+      CHECK(pause.length() == seconds * kSecond);
+      now = now + trial + pause.length();
+    }
+  }
+}
+
 TEST_CASE_FIXTURE(Trials, "a lasting majority of doubts waits longer, but not forever") {
   make_one_follower_doubt();
   network.hides_reports = true;
