@@ -116,7 +116,7 @@ TEST_CASE("after a second disaster, a cluster finds both old sites without its f
     REQUIRE((sites.join(5) && sites.join(6)));
     sites.world.run_for(2 * kSecond);
 
-    // This data already has the first site's addresses, but not those of the second.
+    // This data already has the first site's addresses, but lacks the second's.
     const DurableState backup = sites.at(6).disk->backup();
     sites.crash_all();
     const std::uint64_t third = is_restored ? sites.restore(6, backup, {}) : sites.recover(6, {});
