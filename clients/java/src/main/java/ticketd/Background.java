@@ -3,51 +3,81 @@ package ticketd;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.locks.LockSupport;
 
-/** Runs tasks on the library's own threads. The application could fill any pool of the JDK. */
+/**
+ * The threads of one cluster, which do all of its network work. The application could fill any pool
+ * of the JDK.
+ *
+ * <p>Callers must never wait for a CompletableFuture. In a ForkJoinPool, that runs other tasks on
+ * the waiting thread, and one of those may wait for its caller.
+ */
 final class Background {
+  /** Must be safe to repeat: it starts again if the application has filled the heap. */
   interface Task {
     void run() throws InterruptedException;
   }
 
-  private static final ExecutorService POOL = Executors.newCachedThreadPool(Background::daemon);
-  private static final ScheduledThreadPoolExecutor TIMER =
-      new ScheduledThreadPoolExecutor(1, Background::daemon);
-
-  static {
-    TIMER.setRemoveOnCancelPolicy(true);
-    TIMER.setKeepAliveTime(60, SECONDS);
-    TIMER.allowCoreThreadTimeOut(true);
+  private static final class Worker extends Thread {
+    Worker(Runnable work) {
+      super(work, "ticketd");
+      setDaemon(true);
+    }
   }
 
-  private Background() {}
+  private final ThreadPoolExecutor pool = new ThreadPoolExecutor(
+      0, Integer.MAX_VALUE, 60, SECONDS, new SynchronousQueue<>(), Worker::new);
 
-  /** Gives the task a thread at once. */
-  static void run(Task task) {
-    POOL.execute(() -> {
-      try {
-        task.run();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+  /** Gives the task a thread immediately. */
+  void run(Task task) {
+    pool.execute(() -> {
+      while (!tryToRun(task)) LockSupport.parkNanos(Cluster.MAX_PAUSE);
     });
   }
 
-  static Future<?> runAfter(long nanos, Task task) {
-    return TIMER.schedule(() -> run(task), nanos, NANOSECONDS);
+  /** Waits while one of our threads does the work. An interrupt is passed on to that thread. */
+  <T> T call(Callable<T> work) throws IOException, InterruptedException {
+    var result = new FutureTask<>(work);
+    if (Thread.currentThread() instanceof Worker) {
+      result.run();
+    } else {
+      run(result::run);
+    }
+    try {
+      return result.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof IOException failure) throw failure;
+      if (e.getCause() instanceof InterruptedException interrupt) throw interrupt;
+      if (e.getCause() instanceof Error error) throw error;
+      throw new IllegalStateException(e.getCause());
+    } finally {
+      result.cancel(true);
+    }
+  }
+
+  /** Lets each thread end with its task. The pool stays open, because a release may follow. */
+  void endIdleThreads() {
+    pool.setKeepAliveTime(0, NANOSECONDS);
   }
 
   static void warn(String message) {
     System.getLogger("ticketd").log(System.Logger.Level.WARNING, message);
   }
 
-  private static Thread daemon(Runnable task) {
-    var thread = new Thread(task, "ticketd");
-    thread.setDaemon(true);
-    return thread;
+  private static boolean tryToRun(Task task) {
+    try {
+      task.run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (OutOfMemoryError e) {
+      return false;
+    }
+    return true;
   }
 }

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicReference;
@@ -30,21 +31,22 @@ final class Node {
   private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
   /** When the oldest call began that was interrupted since the last response. */
   private final AtomicReference<Long> abandoned = new AtomicReference<>();
+  private volatile boolean isClosed;
 
-  Node(URI url, int index, Connection.Options options, String token) {
+  Node(URI url, int index, Connection.Options options, String token, Background background) {
     this.url = url;
     this.index = index;
     this.options = options;
     this.token = token;
-    resolver = new Resolver(url.getHost());
+    resolver = new Resolver(url.getHost(), background);
     prefix = URI.create(url.toASCIIString()).getRawPath();
   }
 
   /** Tries again if an idle connection breaks, because the node may have closed it. */
   Response exchange(Request request, long timeout) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + timeout;
-    InetAddress address = resolver.address(Math.min(timeout, options.connectTimeout()));
-    Connection reused = takeIdle(address);
+    List<InetAddress> addresses = resolver.addresses(Math.min(timeout, options.connectTimeout()));
+    Connection reused = takeIdle(addresses);
     if (reused != null) {
       try {
         return send(reused, request, deadline);
@@ -54,15 +56,49 @@ final class Node {
         deadline = System.nanoTime() + timeout;
       }
     }
-    return send(new Connection(url, address, options), request, deadline);
+    return send(connect(addresses, deadline), request, deadline);
+  }
+
+  /** Closes the idle connections, and each further one after its response. */
+  void close() {
+    isClosed = true;
+    closeIdle();
+  }
+
+  /** Tries each address in turn, with an equal share of the time that is left. */
+  private Connection connect(List<InetAddress> addresses, long deadline)
+      throws IOException, InterruptedException {
+    long now = System.nanoTime();
+    long limit = now + Math.min(deadline - now, options.connectTimeout());
+    for (int left = addresses.size(); ; left--) {
+      InetAddress address = addresses.get(addresses.size() - left);
+      try {
+        return new Connection(url, address, options, (limit - System.nanoTime()) / left);
+      } catch (IOException e) {
+        blame(address);
+        if (left == 1) throw e;
+      }
+    }
   }
 
   private Response send(Connection connection, Request request, long deadline)
       throws IOException, InterruptedException {
-    Response response = connection.exchange(encode(request), deadline);
-    if (connection.isOpen()) idle.push(connection);
-    abandoned.set(null);
-    return response;
+    try {
+      Response response = connection.exchange(encode(request), deadline);
+      if (connection.isOpen()) idle.push(connection);
+      if (isClosed) closeIdle();
+      abandoned.set(null);
+      return response;
+    } catch (IOException e) {
+      blame(connection.address);
+      throw e;
+    }
+  }
+
+  /** Call this after a failure. Throws instead if an interrupt has caused it. */
+  private void blame(InetAddress address) throws InterruptedException {
+    if (Thread.interrupted()) throw new InterruptedException();
+    resolver.noteFailure(address);
   }
 
   private byte[] encode(Request request) {
@@ -75,9 +111,9 @@ final class Node {
   }
 
   /** Returns null if no idle connection can be used. */
-  private Connection takeIdle(InetAddress address) {
+  private Connection takeIdle(List<InetAddress> addresses) {
     for (Connection next = idle.poll(); next != null; next = idle.poll()) {
-      if (next.isReusableFor(address)) return next;
+      if (next.isReusableFor(addresses)) return next;
       next.close();
     }
     return null;

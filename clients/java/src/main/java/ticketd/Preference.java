@@ -13,14 +13,16 @@ final class Preference {
   private static final long MAX_INTERVAL = SECONDS.toNanos(600);
 
   private final List<Node> nodes;
+  private final Background background;
   private int index;
   private int returnedTo;
   /** Doubles with each return, until one lasts. A ready node may still refuse our requests. */
   private long interval = MIN_INTERVAL;
   private long since = System.nanoTime();
 
-  Preference(List<Node> nodes) {
+  Preference(List<Node> nodes, Background background) {
     this.nodes = nodes;
+    this.background = background;
   }
 
   synchronized int first() {
@@ -28,7 +30,7 @@ final class Preference {
       since = System.nanoTime();
       if (index == returnedTo) interval = MIN_INTERVAL;
       int current = index;
-      Background.run(() -> search(current));
+      background.run(() -> search(current));
     }
     return index;
   }

@@ -7,13 +7,16 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Remembers the address of one host, so that requests go on while its name server is down. Lookups
+ * Remembers the addresses of one host, so that requests go on while its name server fails. Lookups
  * run in the background, one at a time, because they have no timeout and ignore interrupts.
  */
 final class Resolver {
@@ -21,17 +24,32 @@ final class Resolver {
   private static final long REFRESH_INTERVAL = SECONDS.toNanos(1);
 
   private final String host;
-  private volatile InetAddress known;
-  private Future<InetAddress> lookup;
+  private final Background background;
+  private volatile List<InetAddress> known;
+  private volatile InetAddress failed;
+  private Future<List<InetAddress>> lookup;
   private long lookupBegan;
 
-  Resolver(String host) {
+  Resolver(String host, Background background) {
     this.host = host;
+    this.background = background;
   }
 
-  /** Returns the last known address. Waits for a lookup only if none has ever succeeded. */
-  InetAddress address(long timeout) throws IOException, InterruptedException {
-    Future<InetAddress> latest = refresh();
+  /** Returns the addresses in the order in which to try them. */
+  List<InetAddress> addresses(long timeout) throws IOException, InterruptedException {
+    var addresses = new ArrayList<>(lastKnown(timeout));
+    Collections.rotate(addresses, -(addresses.indexOf(failed) + 1));
+    return addresses;
+  }
+
+  /** Lets new connections begin with the next address. */
+  void noteFailure(InetAddress address) {
+    failed = address;
+  }
+
+  /** Waits for a lookup only if none has ever succeeded. */
+  private List<InetAddress> lastKnown(long timeout) throws IOException, InterruptedException {
+    Future<List<InetAddress>> latest = refresh();
     if (known != null) return known;
     try {
       return latest.get(timeout, NANOSECONDS);
@@ -43,12 +61,12 @@ final class Resolver {
   }
 
   /** Starts a lookup if one is due, and returns the latest. */
-  private synchronized Future<InetAddress> refresh() {
+  private synchronized Future<List<InetAddress>> refresh() {
     long now = System.nanoTime();
     if (lookup == null
         || lookup.isDone() && (known == null || now - lookupBegan >= REFRESH_INTERVAL)) {
-      var next = new FutureTask<>(() -> known = InetAddress.getByName(host));
-      Background.run(next::run);
+      var next = new FutureTask<>(() -> known = List.of(InetAddress.getAllByName(host)));
+      background.run(next::run);
       lookup = next;
       lookupBegan = now;
     }

@@ -1,11 +1,14 @@
 package ticketd;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static ticketd.Request.require;
 
-import java.util.concurrent.CompletableFuture;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import ticketd.Cluster.Refusal;
 
 /**
@@ -64,35 +67,33 @@ public final class Sequence {
    * Callers that share a request. A caller joins only a group that has not been sent. So without a
    * cache, its ids are larger than all that any process got before the call.
    */
-  private static final class Group {
-    /** Wakes all callers at once. A lock or a latch would wake them one after the other. */
-    final CompletableFuture<Long> first = new CompletableFuture<>();
-    final CompletableFuture<Void> allLeft = new CompletableFuture<>();
+  private final class Group {
+    /** Wakes all callers together. A lock or a latch would wake them one after the other. */
+    final FutureTask<Long> first = new FutureTask<>(() -> serve(this.count));
+    final CountDownLatch allLeft = new CountDownLatch(1);
     final AtomicInteger waiting = new AtomicInteger();
     int count;
   }
 
   private static final int MAX_COUNT = 1_000_000;
-  private static final long PREFETCH_PAUSE_MS = 1000;
+  private static final long PREFETCH_PAUSE = SECONDS.toNanos(1);
 
   private final Cluster cluster;
   private final String name; // Null for timestamps.
   private final int cacheSize;
   private final long max;
   private final int maxCount;
-  /** Is held while a request is under way, and guards the next two. All ids are unsigned. */
-  private final ReentrantLock sending = new ReentrantLock(true);
+  /** Only the sending thread uses it. All ids are unsigned. */
   private long highest;
-  /** Completes when the callers of the last request have left. */
-  private CompletableFuture<Void> lastLeft = CompletableFuture.completedFuture(null);
 
   // The monitor guards these. The spare ids come after the cached ones, and fill a whole cache.
   private final Object monitor = new Object();
-  private Group unsent = new Group();
+  private final Deque<Group> unsent = new ArrayDeque<>();
+  private boolean isSending;
   private long cachedFirst;
   private int cachedCount;
   private long spareFirst;
-  private boolean isPrefetching;
+  private long prefetchAt = System.nanoTime();
 
   /**
    * Makes a sequence, without a request. Pass the largest id that you have stored, or 0. If the
@@ -147,57 +148,64 @@ public final class Sequence {
     Group group;
     int offset;
     synchronized (monitor) {
-      group = unsent = unsent.count + count > maxCount ? new Group() : unsent;
+      startSending();
+      if (unsent.isEmpty() || unsent.getLast().count + count > maxCount) unsent.add(new Group());
+      group = unsent.getLast();
       offset = group.count;
       group.count += count;
       group.waiting.incrementAndGet();
     }
     try {
-      if (offset == 0) serveOrHandOver(group);
       return group.first.get() + offset;
     } catch (ExecutionException e) {
-      throw TicketdException.causeOf(e);
+      throw TicketdException.rethrown(e.getCause());
     } finally {
-      if (group.waiting.decrementAndGet() == 0) group.allLeft.complete(null);
+      if (group.waiting.decrementAndGet() == 0) group.allLeft.countDown();
     }
   }
 
-  /** The group's first caller sends its request. The others must not depend on its patience. */
-  private void serveOrHandOver(Group group) throws InterruptedException {
+  /** Call this with the monitor. */
+  private void startSending() {
+    if (!isSending) cluster.background.run(this::send);
+    isSending = true;
+  }
+
+  /** Serves one group after the other, and then fills the cache. */
+  private void send() throws InterruptedException {
+    while (true) {
+      Group group;
+      synchronized (monitor) {
+        group = unsent.poll();
+        isSending = group != null || needsPrefetch();
+        if (!isSending) return;
+      }
+      if (group == null) {
+        prefetch();
+      } else if (group.waiting.get() > 0) {
+        group.first.run();
+        // If these callers call again, they share the next request instead of just missing it.
+        group.allLeft.await();
+      }
+    }
+  }
+
+  private long serve(int needed) throws TicketdException, InterruptedException {
+    long first = takeCached(needed);
+    if (first != 0) return first;
+    int count = Math.min(needed + cacheSize, maxCount);
     try {
-      serve(group);
-    } catch (InterruptedException e) {
-      Background.run(() -> serve(group));
+      first = fetch(count);
+    } catch (TicketdException e) {
+      postponePrefetch();
       throw e;
     }
-  }
-
-  private void serve(Group group) throws InterruptedException {
-    sending.lockInterruptibly();
-    try {
-      // If the last callers call again, they share this request instead of just missing it.
-      lastLeft.get();
-      synchronized (monitor) {
-        unsent = unsent == group ? new Group() : unsent;
-      }
-      if (group.waiting.get() == 0) return;
-      long first = takeCached(group.count);
-      if (first == 0) {
-        int count = Math.min(group.count + cacheSize, maxCount);
-        first = fetch(count);
-        synchronized (monitor) { // Older ids would now be out of order.
-          cachedFirst = first + group.count;
-          cachedCount = count - group.count;
-          spareFirst = 0;
-        }
-      }
-      lastLeft = group.allLeft;
-      group.first.complete(first);
-    } catch (TicketdException | ExecutionException | RuntimeException | Error e) {
-      group.first.completeExceptionally(e);
-    } finally {
-      sending.unlock();
+    synchronized (monitor) { // Older ids would now be out of order.
+      cachedFirst = first + needed;
+      cachedCount = count - needed;
+      spareFirst = 0;
+      prefetchAt = System.nanoTime();
     }
+    return first;
   }
 
   /** Returns 0 if the cache is too short. */
@@ -211,52 +219,32 @@ public final class Sequence {
       if (cachedCount < count) return 0;
       cachedFirst += count;
       cachedCount -= count;
-      prefetchIfLow();
+      if (!isSending && needsPrefetch()) startSending();
       return cachedFirst - count;
     }
   }
 
-  private void prefetchIfLow() {
-    synchronized (monitor) {
-      if (!isPrefetching && isLow()) {
-        Background.run(this::prefetch);
-        isPrefetching = true;
-      }
-    }
-  }
-
-  private boolean isLow() {
-    synchronized (monitor) {
-      return spareFirst == 0 && 2 * cachedCount <= cacheSize;
-    }
+  /** Call this with the monitor. */
+  private boolean needsPrefetch() {
+    return cacheSize > 0 && spareFirst == 0 && 2 * cachedCount <= cacheSize
+        && System.nanoTime() - prefetchAt >= 0 && !cluster.closing.isClosed();
   }
 
   private void prefetch() throws InterruptedException {
     try {
-      fetchSpare();
-    } catch (TicketdException e) {
-      Background.warn("cannot refill a cache of ids: " + e.getMessage());
-      Thread.sleep(PREFETCH_PAUSE_MS);
-      return;
-    } finally {
+      long first = fetch(cacheSize);
       synchronized (monitor) {
-        isPrefetching = false;
+        spareFirst = first;
       }
+    } catch (TicketdException e) {
+      postponePrefetch();
+      Background.warn("cannot refill a cache of ids: " + e.getMessage());
     }
-    prefetchIfLow(); // Callers may have used the new ids already.
   }
 
-  private void fetchSpare() throws TicketdException, InterruptedException {
-    sending.lock();
-    try {
-      if (isLow()) { // A caller's own request may have refilled the cache.
-        long first = fetch(cacheSize);
-        synchronized (monitor) {
-          spareFirst = first;
-        }
-      }
-    } finally {
-      sending.unlock();
+  private void postponePrefetch() {
+    synchronized (monitor) {
+      prefetchAt = System.nanoTime() + PREFETCH_PAUSE;
     }
   }
 

@@ -71,6 +71,17 @@ public final class Settings {
     return new Cluster(this);
   }
 
+  /** Returns the URL of the throwaway node of this process or of its parent, or null. */
+  static String throwawayUrl() {
+    ThrowawayNode node = ThrowawayNode.newest();
+    return node != null ? node.url() : variable("TICKETD_THROWAWAY", null);
+  }
+
+  /** Returns settings for this one node, without a token, but with the same limits. */
+  Settings withOnly(String url) {
+    return new Settings().nodes(List.of(url)).token("").retryFor(retryFor).timeout(timeout);
+  }
+
   /** Names the variable that has the nodes, for messages. */
   String source() {
     return nodes != null ? "" : variable("TICKETD_NODES", null) != null
@@ -96,7 +107,7 @@ public final class Settings {
     return time.toDays() < 36_500 ? time.toNanos() : Duration.ofDays(36_500).toNanos();
   }
 
-  List<Node> newNodes() {
+  List<Node> newNodes(Background background, Alarms alarms) {
     List<URI> urls = addresses().stream().map(this::parse).toList();
     String secret = (token == null ? variable("TICKETD_TOKEN", "") : token).strip();
     require(secret.matches("[ -~]*"), "the token must be one line of ASCII");
@@ -109,9 +120,10 @@ public final class Settings {
       }
     }
     var options = new Connection.Options(
-        urls.stream().anyMatch(Settings::isSecure) ? tlsSockets(file) : null, timeoutNanos());
+        urls.stream().anyMatch(Settings::isSecure) ? tlsSockets(file) : null, timeoutNanos(),
+        alarms);
     return IntStream.range(0, urls.size())
-        .mapToObj(index -> new Node(urls.get(index), index, options, secret)).toList();
+        .mapToObj(index -> new Node(urls.get(index), index, options, secret, background)).toList();
   }
 
   private SSLSocketFactory tlsSockets(String file) {
@@ -165,7 +177,7 @@ public final class Settings {
     }
   }
 
-  private static String variable(String name, String fallback) {
+  static String variable(String name, String fallback) {
     String value = System.getenv(name);
     return value == null || value.isEmpty() ? fallback : value;
   }

@@ -2,9 +2,11 @@ package ticketd;
 
 import java.io.IOException;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
 
-/** A call has failed: it is a {@link Cluster.Refusal} or a {@link Cluster.Unavailable}. */
+/**
+ * A call has failed. The cases are {@link Cluster.Refusal}, {@link Cluster.Unavailable} and {@link
+ * Cluster.Closed}.
+ */
 public abstract class TicketdException extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -42,18 +44,20 @@ public abstract class TicketdException extends IOException {
 
   /** Returns true if each node would say the same, whatever its access file, disk or proxy. */
   boolean isDecision() {
-    return status == 409 || status == 410 || status == 422
+    return status == 409 || status == 410 || status == 422 || is("lock-queue-full")
         || (status == 400 || status == 404 || status == 413) && !is("") && !is("no-route");
   }
 
   /** Returns the failure of another thread, or throws if that was a bug. */
-  static TicketdException causeOf(ExecutionException e) {
-    if (e.getCause() instanceof TicketdException failure) return failure.with("");
-    throw new IllegalStateException(e.getCause());
+  static TicketdException rethrown(Throwable cause) {
+    if (cause instanceof TicketdException failure) return failure.with("");
+    if (cause instanceof Error error) throw error;
+    throw new IllegalStateException(cause);
   }
 
   /** Returns a copy with the caller's own stack trace, and with a note after the message. */
   TicketdException with(String note) {
+    if (this instanceof Cluster.Closed) return new Cluster.Closed();
     var copy = this instanceof Cluster.Refusal
         ? new Cluster.Refusal(getMessage() + note, status, details, canRetry)
         : new Cluster.Unavailable(getMessage() + note, status, details);
