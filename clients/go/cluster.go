@@ -20,6 +20,8 @@ const (
 	// minAttempts applies even to a hurried request. One URL may be a proxy for several nodes.
 	minAttempts = 3
 	forever     = time.Duration(math.MaxInt64)
+	// statusUntrusted is for a certificate that fails its check. Proxies such as nginx use it too.
+	statusUntrusted = 495
 )
 
 // Cluster sends each request to one node after the other, until one of them decides. Create it
@@ -31,7 +33,10 @@ type Cluster struct {
 	preference preference
 	// Calls, the first polls of waiters, and the renewals of holders never wait for each other's slots.
 	calls, newWaiters, renewals chan struct{}
+	overflow                    chan struct{} // One slot for waiters that have found a lock's queue full.
 	served                      atomic.Pointer[time.Time]
+	life                        context.Context // Ends with Close.
+	end                         context.CancelFunc
 }
 
 // New returns a cluster, or an error that matches [ErrInvalid].
@@ -39,8 +44,9 @@ func New(config Config) (*Cluster, error) {
 	if err := config.complete(); err != nil {
 		return nil, err
 	}
-	c := &Cluster{config: config, calls: make(chan struct{}, slotCount),
+	c := &Cluster{config: config, calls: make(chan struct{}, slotCount), overflow: make(chan struct{}, 1),
 		newWaiters: make(chan struct{}, slotCount), renewals: make(chan struct{}, renewalSlotCount)}
+	c.life, c.end = context.WithCancel(context.Background())
 	c.served.Store(&time.Time{})
 	for _, address := range config.Nodes {
 		each, err := newNode(address, &config)
@@ -59,13 +65,17 @@ func New(config Config) (*Cluster, error) {
 // error.
 func NewCluster(nodes []string, token string, trust *tls.Config) *Cluster {
 	c, err := New(Config{Nodes: nodes, Token: token, TLS: trust})
-	return or(c, &Cluster{err: err})
+	return or(c, &Cluster{err: err, end: func() {}})
 }
 
-// Close closes the idle connections.
+// Close ends all waits for locks, stops renewing, and cancels each holder's [Lock.Context]. It
+// releases no lock, because a job may still run, so [Lock.Release] goes on working. All other calls
+// return [ErrClosed]. Each goroutine and connection ends with its current request.
 func (c *Cluster) Close() {
+	c.end()
 	for _, each := range c.nodes {
-		each.transport.CloseIdleConnections()
+		each.isClosed.Store(true)
+		each.tidyUp()
 	}
 }
 
@@ -86,13 +96,14 @@ func (c *Cluster) ask(ctx context.Context, r *request) (*reply, error) {
 	n, failed, pause := or(r.first, c.nodes[c.preference.first()]), failures{nodes: size}, minPause
 	for ; ; n = c.nodes[(n.index+1)%size] {
 		answer, err := c.askNode(ctx, n, r)
-		if err != nil && !isDecision(err) && (ctx.Err() == nil || n.noteAbandoned(began)) {
+		isFinal := err == nil || err == ErrClosed || isDecision(err)
+		if !isFinal && (ctx.Err() == nil || n.noteAbandoned(began)) {
 			c.preference.move(n.index, (n.index+1)%size)
 		}
 		if r.slots != nil {
 			<-r.slots
 		}
-		if err == nil || isDecision(err) {
+		if isFinal {
 			return answer, err
 		}
 		limit := c.config.RetryFor
@@ -132,14 +143,24 @@ func (c *Cluster) admitFirst(ctx context.Context, r *request) error {
 
 // askNode makes one attempt. It returns an *Unavailable if the same node may soon do better.
 func (c *Cluster) askNode(ctx context.Context, n *node, r *request) (*reply, error) {
+	if c.life.Err() != nil && r.method != "DELETE" {
+		return nil, ErrClosed
+	}
 	answer := &reply{sent: time.Now(), node: n}
 	response, body, err := n.exchange(ctx, r, least(c.config.Timeout, or(r.timeout, forever))+r.wait)
+	if err != nil && isUntrusted(err) {
+		return nil, &Refusal{Status: statusUntrusted,
+			Text: fmt.Sprintf("%s: %v%s. Check TICKETD_TLS_CA or CAFile", n.url, err, c.config.source)}
+	}
 	if err != nil {
 		return nil, unavailable("%s: %w%s", n.url, err, c.config.source)
 	}
 	now, status := time.Now(), response.StatusCode
 	if isOutage(status) || r.mayBeRedirected && (status == 301 || status == 307 || status == 308) {
 		refusal := n.refusalOf(status, body)
+		if refusal.isFromCluster() {
+			return nil, refusal
+		}
 		outage := unavailable("%s: %v%s", n.url, refusal, c.config.source)
 		if refusal.Name != "" {
 			outage.Reason = refusal

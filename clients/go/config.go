@@ -1,7 +1,7 @@
 // Package ticketd takes ids, locks and invoice numbers from a ticketd cluster.
 //
 // Create one [Cluster], and get a [Sequence], [Timestamps], a [Lock] or a [Series] from it. Each
-// call asks the next node if one fails. All types are safe for concurrent use.
+// call asks the next node if one fails. All types but [Watch] are safe for concurrent use.
 package ticketd
 
 import (
@@ -15,6 +15,9 @@ import (
 )
 
 const defaultURL = "http://127.0.0.1:8000"
+
+// throwawayURL returns the node that a test has started in this process or in its parent, or "".
+func throwawayURL() string { return os.Getenv("TICKETD_THROWAWAY") }
 
 // Config says how to reach a cluster. An empty field comes from its environment variable.
 type Config struct {
@@ -36,7 +39,8 @@ type Config struct {
 	// Logger gets warnings about work in the background. Default: log.Default().
 	Logger *log.Logger
 
-	source string // names the variable that has the nodes, for messages
+	source      string // names the variable that has the nodes, for messages
+	isThrowaway bool
 }
 
 // complete fills the empty fields, and checks those that concern no single node.
@@ -50,6 +54,9 @@ func (c *Config) complete() error {
 		c.Nodes = strings.Split(urls, ",")
 	}
 	c.Token = strings.TrimSpace(or(c.Token, os.Getenv("TICKETD_TOKEN")))
+	if url := throwawayURL(); url != "" {
+		c.Nodes, c.Token, c.source, c.isThrowaway = []string{url}, "", "", true
+	}
 	if strings.IndexFunc(c.Token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
 		return invalid("the token must be one line of ASCII")
 	}

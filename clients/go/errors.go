@@ -2,6 +2,7 @@ package ticketd
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 )
@@ -24,6 +25,8 @@ const (
 var (
 	// ErrInvalid matches a wrong argument or setting. No request was sent.
 	ErrInvalid = errors.New("invalid argument")
+	// ErrClosed means that [Cluster.Close] was called before the call had ended.
+	ErrClosed = errors.New("the client is closed")
 	// ErrUnavailable matches an [Unavailable].
 	ErrUnavailable = errors.New("ticketd is unavailable")
 )
@@ -61,7 +64,7 @@ func (r *Refusal) isFromCluster() bool {
 	if r.Status == 400 || r.Status == 404 || r.Status == 413 {
 		return r.Name != "" && r.Name != "no-route"
 	}
-	return r.Status == 409 || r.Status == 410 || r.Status == 422
+	return r.Status == 409 || r.Status == 410 || r.Status == 422 || r.Is(errQueueFull)
 }
 
 // Unavailable means that no node has served a request in time. It matches [ErrUnavailable],
@@ -94,6 +97,12 @@ func invalid(format string, values ...any) error {
 // conflict returns a refusal that the library has found by itself.
 func conflict(name Named, format string, values ...any) *Refusal {
 	return &Refusal{Status: 409, Name: string(name), Text: fmt.Sprintf(format, values...)}
+}
+
+// isUntrusted reports whether a node's certificate has failed its check.
+func isUntrusted(err error) bool {
+	return errors.As(err, &x509.UnknownAuthorityError{}) || errors.As(err, &x509.HostnameError{}) ||
+		errors.As(err, &x509.CertificateInvalidError{})
 }
 
 // isDecision reports whether err is a refusal that each node would repeat.

@@ -44,6 +44,7 @@ type reply struct {
 	First      *uint64 `json:",string"`
 	Count      uint64
 	Numbers    []string
+	Since      time.Time
 	Held       *bool
 	isReplayed bool
 	node       *node
@@ -53,10 +54,12 @@ type reply struct {
 // node keeps the connections to one URL. It uses no proxy and follows no redirect, so the token
 // goes nowhere else.
 type node struct {
-	url, token string
-	index      int
-	transport  *http.Transport
-	abandoned  atomic.Pointer[time.Time] // When the oldest call began that was canceled since the last response.
+	url, token  string
+	index       int
+	transport   *http.Transport
+	isThrowaway bool
+	isClosed    atomic.Bool
+	abandoned   atomic.Pointer[time.Time] // When the oldest call began that was canceled since the last response.
 }
 
 func newNode(address string, config *Config) (*node, error) {
@@ -82,7 +85,7 @@ func newNode(address string, config *Config) (*node, error) {
 			"CAFile is set: write https%s", address, config.source)
 	}
 	// Since Go 1.23, a connection attempt outlives its request, so it needs limits of its own.
-	return &node{url: address, token: config.Token, transport: &http.Transport{
+	return &node{url: address, token: config.Token, isThrowaway: config.isThrowaway, transport: &http.Transport{
 		DialContext:         (&net.Dialer{Timeout: config.Timeout}).DialContext,
 		TLSHandshakeTimeout: config.Timeout,
 		TLSClientConfig:     trust,
@@ -98,7 +101,11 @@ func hasHost(u *url.URL) bool {
 
 // exchange returns a response whose body is read and closed.
 func (n *node) exchange(ctx context.Context, r *request, timeout time.Duration) (*http.Response, []byte, error) {
-	target := n.url + r.target
+	defer n.tidyUp()
+	target, token := n.url+r.target, n.token
+	if url := throwawayURL(); url != "" && !n.isThrowaway { // the cluster is older than the test
+		target, token = url+r.target, ""
+	}
 	if r.polls != nil {
 		ctx, target = context.Background(), target+"&poll="+decimal(r.polls.Add(1))
 	}
@@ -113,8 +120,8 @@ func (n *node) exchange(ctx context.Context, r *request, timeout time.Duration) 
 	message.Header["Accept"] = []string{"application/json, application/problem+json"}
 	// This header is not sent. It lets net/http try again if the node has closed an idle connection.
 	message.Header["Idempotency-Key"] = nil
-	if n.token != "" {
-		message.Header.Set("Authorization", "Bearer "+n.token)
+	if token != "" {
+		message.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := n.transport.RoundTrip(message)
 	if err != nil {
@@ -130,6 +137,13 @@ func (n *node) exchange(ctx context.Context, r *request, timeout time.Duration) 
 	n.abandoned.Store(nil)
 	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxReplyBytes))
 	return response, body, err
+}
+
+// tidyUp closes the idle connections if the cluster is closed.
+func (n *node) tidyUp() {
+	if n.isClosed.Load() {
+		n.transport.CloseIdleConnections()
+	}
 }
 
 // noteAbandoned reports whether canceled calls have waited long enough to blame the node. Otherwise

@@ -13,6 +13,9 @@ import (
 
 const (
 	errNotLockHolder Named = "not-lock-holder"
+	errQueueFull     Named = "lock-queue-full"
+
+	maxTTL = 30 * 24 * time.Hour
 
 	// Polls overlap, at different nodes. Each keeps the waiter's place for placeTime, and is
 	// answered after half of that time. After two silent nodes, a third is still in time.
@@ -27,13 +30,14 @@ const (
 
 // owner sends the requests of one turn at a lock.
 type owner struct {
-	cluster  *Cluster
-	name, id string
-	ttl      time.Duration
-	waits    bool
-	warned   time.Time
-	polls    atomic.Int64
-	isDone   atomic.Bool // The owner has given up, or has released the lock.
+	cluster        *Cluster
+	name, id, text string
+	ttl, hold      time.Duration
+	holdEnd        atomic.Pointer[time.Time] // No request may free the lock before this time.
+	waits          bool
+	warned         time.Time
+	polls          atomic.Int64
+	isDone         atomic.Bool // The owner has given up, or has released the lock.
 }
 
 type outcome struct {
@@ -41,24 +45,32 @@ type outcome struct {
 	err   error
 }
 
-func (o *owner) acquire(ctx context.Context) (*Lock, error) {
+func (o *owner) acquire(ctx context.Context, options []LockOption) (*Lock, error) {
+	for _, option := range options {
+		option(o)
+	}
 	if err := o.cluster.checkName(o.name); err != nil {
 		return nil, err
 	}
-	if o.ttl < time.Second || o.ttl > 30*24*time.Hour {
+	if o.ttl < time.Second || o.ttl > maxTTL {
 		return nil, invalid("the time to live must be at least 1s, and at most 30 days, but is %v", o.ttl)
+	}
+	if o.hold < 0 || o.hold > maxTTL {
+		return nil, invalid("hold must be from 0 to 30 days, but is %v", o.hold)
 	}
 	host, _ := os.Hostname() // only for people who read the status
 	o.id = fmt.Sprintf("%s:%d:%s", host, os.Getpid(), randomText())
 	for lateReplies := 0; lateReplies < maxLateReplies; {
 		grant, err := o.take(ctx)
-		if err == nil && (o.ttl > maxGrant || !o.isFresh(grant)) {
-			r := o.renewal(grant.Number)
+		if err == nil && (o.ttl > maxGrant || o.hold > 0 || !o.isFresh(grant)) {
+			r := o.renewal(grant.Number, greatest(o.ttl, o.hold))
 			r.first = grant.node
 			grant, err = o.cluster.ask(ctx, r)
 		}
 		switch {
 		case err == nil && o.isFresh(grant):
+			holdEnd := time.Now().Add(o.hold)
+			o.holdEnd.Store(&holdEnd)
 			return newLock(o, grant), nil
 		case err == nil || errors.Is(err, errNotLockHolder):
 			lateReplies++
@@ -78,34 +90,42 @@ func (o *owner) isFresh(grant *reply) bool { return time.Since(grant.sent) < o.t
 func (o *owner) take(ctx context.Context) (*reply, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	outcomes, ticker := make(chan outcome), time.NewTicker(pollInterval)
-	defer ticker.Stop()
-	if slots := o.cluster.newWaiters; o.waits {
-		// Thousands of waiters that begin together would time out while they connect.
-		if err := takeSlot(ctx, slots); err != nil {
-			return nil, err
-		}
-		go func() {
-			sleep(ctx, maxPause)
-			<-slots
-		}()
+	outcomes := make(chan outcome)
+	var open chan struct{} // The next poll begins with one of these slots. Nil until that poll is due.
+	var next chan struct{} // Becomes open when that poll is due. Nil if it needs no shared slot.
+	var due <-chan time.Time
+	if o.waits { // Thousands of waiters that begin together would time out while they connect.
+		open = o.cluster.newWaiters
+	} else {
+		go o.poll(ctx, 0, outcomes)
 	}
-	go o.poll(ctx, 0, outcomes)
-	for polls := 1; ; {
+	for polls := 0; ; {
 		select {
-		case <-ticker.C:
-			if o.waits {
-				go o.poll(ctx, polls, outcomes)
-				polls++
-			}
+		case open <- struct{}{}:
+			go freeSoon(ctx, open)
+			go o.poll(ctx, polls, outcomes)
+			polls, open, next, due = polls+1, nil, nil, time.After(pollInterval)
+		case <-due:
+			open = or(next, make(chan struct{}, 1))
 		case ended := <-outcomes:
 			if !o.goesOnAfter(ended.err) {
 				return ended.grant, ended.err
 			}
+			if errors.Is(ended.err, errQueueFull) {
+				next = o.cluster.overflow
+			}
 		case <-ctx.Done():
 			return nil, ctx.Err()
+		case <-o.cluster.life.Done():
+			return nil, ErrClosed
 		}
 	}
+}
+
+// freeSoon frees the slot of a poll when the wait is over, or when the poll is probably in the queue.
+func freeSoon(ctx context.Context, slots <-chan struct{}) {
+	sleep(ctx, maxPause)
+	<-slots
 }
 
 // goesOnAfter reports whether the owner keeps waiting, and warns of an outage.
@@ -120,7 +140,7 @@ func (o *owner) goesOnAfter(err error) bool {
 
 // poll reports its outcome while ctx lasts, and gives back what it has got too late.
 func (o *owner) poll(ctx context.Context, count int, outcomes chan<- outcome) {
-	r := o.request("POST", "ttl_ms", milliseconds(least(o.ttl, maxGrant)))
+	r := o.request("POST", "ttl_ms", milliseconds(least(o.ttl, maxGrant)), "text", o.text)
 	r.polls, r.slots = &o.polls, o.cluster.calls
 	if o.waits {
 		r.target += "&wait_ms=" + milliseconds(placeTime)
@@ -153,6 +173,12 @@ func (o *owner) giveUp(err error) error {
 // giveBack releases the lock. With the number 0 it leaves the queue, and releases the lock if the
 // owner has got it.
 func (o *owner) giveBack(number int64) {
+	if end := o.holdEnd.Load(); end != nil && time.Until(*end) > 0 {
+		if time.Until(*end) < o.ttl {
+			go o.giveBackAt(*end, number)
+		}
+		return
+	}
 	r := o.request("DELETE", "number", decimal(number))
 	if r.isExpected = func(it *reply) bool { return it.Held != nil }; number != 0 {
 		r.retryFor = o.ttl
@@ -169,8 +195,15 @@ func (o *owner) giveBack(number int64) {
 	}
 }
 
-func (o *owner) renewal(number int64) *request {
-	return o.request("PUT", "number", decimal(number), "ttl_ms", milliseconds(o.ttl))
+// giveBackAt is for a renewal that may reach beyond the hold, and would then block the next run.
+func (o *owner) giveBackAt(holdEnd time.Time, number int64) {
+	if sleep(o.cluster.life, time.Until(holdEnd)) {
+		o.giveBack(number)
+	}
+}
+
+func (o *owner) renewal(number int64, ttl time.Duration) *request {
+	return o.request("PUT", "number", decimal(number), "ttl_ms", milliseconds(ttl))
 }
 
 func (o *owner) request(method string, pairs ...string) *request {

@@ -174,9 +174,9 @@ func (s *Sequence) isLow() bool { return s.spare.count == 0 && 2*s.cached.count 
 
 func (s *Sequence) prefetch() {
 	err := s.fetchSpare()
-	if err != nil {
+	if err != nil && err != ErrClosed {
 		s.cluster.warn("cannot refill a cache of ids: %v", err)
-		time.Sleep(time.Second)
+		sleep(s.cluster.life, time.Second)
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
