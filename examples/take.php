@@ -172,7 +172,9 @@ final class TicketdClient
     {
         curl_setopt($this->curl, CURLOPT_URL, $node . $target);
         if (($body = curl_exec($this->curl)) === false) {
-            throw new TicketdException(curl_error($this->curl));
+            throw curl_errno($this->curl) === CURLE_SSL_CACERT // a retry cannot help
+                ? new TicketdException("495 $node: " . curl_error($this->curl), 495)
+                : new TicketdException(curl_error($this->curl));
         }
         $status = curl_getinfo($this->curl, CURLINFO_RESPONSE_CODE);
         $reply = (array) json_decode($body, true);

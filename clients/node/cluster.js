@@ -11,7 +11,7 @@ const { clearImmediate, clearTimeout, setImmediate, setTimeout } =
   process.getBuiltinModule("node:timers");
 const { urlToHttpOptions } = process.getBuiltinModule("node:url");
 const errors = require("./errors.js");
-const { Slots, firstOf, onAbort } = require("./waits.js");
+const { MAX_TIMER_MS, Slots, firstOf, onAbort } = require("./waits.js");
 
 const LOCAL = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 const DEFAULT_URL = "http://127.0.0.1:8000";
@@ -24,6 +24,8 @@ const PAUSE_MS = 100;
 const MIN_ATTEMPTS = 3;
 const RETRIED_STATUSES = [502, 503, 504];
 const REDIRECTS = [301, 307, 308];
+// The status for a certificate that fails its check. Proxies such as nginx use it too.
+const UNTRUSTED = 495;
 const MAX_REPLY_LENGTH = 16 << 20;
 // How often a client looks for a ready node earlier in its list, and how long that node may take.
 // That time is short, because an attempt to connect keeps the process alive, even after unref().
@@ -128,6 +130,11 @@ class Node {
       });
     } catch (error) {
       sent.destroy();
+      if (error.code && error.code === sent.socket?.authorizationError) {
+        const detail =
+          `${this.url.origin}: ${error.message}${this.source}. Check TICKETD_TLS_CA or caFile`;
+        throw refusalOf({ status: UNTRUSTED, detail });
+      }
       if (!sent.reusedSocket) throw error;
       this.close(); // a firewall may have dropped the other idle connections too
       if (!["ECONNRESET", "EPIPE"].includes(error.code)) throw error;
@@ -229,6 +236,7 @@ class Failures {
 /** The nodes of one cluster. */
 class Cluster {
   firstPolls = new Slots(64);
+  overflow = new Slots(1); // for waiters that have found a lock's queue full
   renewals = new Slots(256);
   #calls = new Slots(64);
   #nodes;
@@ -350,7 +358,8 @@ class Cluster {
  * timer. */
 function limitTime(request, timeoutMs, expire) {
   let lastLook;
-  const timer = setTimeout(() => { lastLook = setImmediate(expire); }, timeoutMs);
+  const timer = setTimeout(() => { lastLook = setImmediate(expire); },
+                           Math.min(timeoutMs, MAX_TIMER_MS));
   const restart = () => {
     clearImmediate(lastLook);
     timer.refresh();

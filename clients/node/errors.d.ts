@@ -7,6 +7,9 @@ export class TicketdError extends Error {
 /** No node has answered in time. */
 export class Unavailable extends TicketdError {}
 
+/** The client was closed before the call had ended. */
+export class Closed extends TicketdError {}
+
 /** The reason of the signal `lost` of a lock. */
 export class LockLost extends TicketdError {}
 

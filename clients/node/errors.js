@@ -34,6 +34,7 @@ class Refusal extends TicketdError {
 module.exports = {
   TicketdError,
   Unavailable,
+  Closed: class extends TicketdError {},
   LockLost: class extends TicketdError {},
   Refusal,
   InvalidRequest: class extends Refusal {},

@@ -58,6 +58,9 @@ export interface LockOptions {
   waitSeconds?: number;
   /** Others can read this, such as your address. */
   text?: string;
+  /** Keeps the lock for this long, even after a release or a crash, so that a machine with a late
+   * clock does not run a short job again. Default: 0. */
+  holdSeconds?: number;
   /** Ends the wait. It has no effect once you hold the lock. */
   signal?: AbortSignal;
 }
@@ -119,7 +122,9 @@ export class Client {
   holder(name: string, options?: CallOptions): Promise<Holder | null>;
   /** Yields the holder of a lock now, and after each change. Waits through outages. */
   watch(name: string, options?: CallOptions): AsyncIterableIterator<Holder | null>;
-  /** Closes the idle connections. They do not keep the process alive, so this is optional. */
+  /** Ends all waits for locks, stops renewing, and aborts each holder's `lost`. It releases no lock,
+   * because a job may still run, so `release` goes on working. All other calls throw Closed. Idle
+   * connections do not keep the process alive, so this call is optional. */
   close(): void;
 }
 
@@ -150,10 +155,11 @@ export class Lock {
   readonly name: string;
   /** The fencing number, which is larger than that of each earlier holder. */
   readonly number: bigint;
-  /** Aborts once you must stop, because the lock may expire soon or has been released. */
+  /** Aborts once you must stop, because the lock may expire soon, has been released, or its client
+   * is closed. */
   readonly lost: AbortSignal;
-  /** Aborts `lost`, and then frees the lock. A failure is only logged, because the lock expires by
-   * itself. */
+  /** Aborts `lost`, and then frees the lock. It never shortens `holdSeconds`. A failure is only
+   * logged, because the lock expires by itself. */
   release(): Promise<void>;
   /** Calls release(), so that `await using` frees the lock at the end of its block. */
   [Symbol.asyncDispose](): Promise<void>;

@@ -20,7 +20,11 @@ const PAGE_SIZE = 1000;
 
 class Client {
   #cluster;
-  #currentCluster = () => replacements.at(-1) ?? this.#cluster;
+  #closing = new AbortController();
+  #currentCluster = () => {
+    this.#closing.signal.throwIfAborted();
+    return replacements.at(-1) ?? this.#cluster;
+  };
 
   constructor(options = {}) {
     only(options, "nodes", "token", "caFile", "retrySeconds", "timeoutSeconds");
@@ -40,7 +44,7 @@ class Client {
   }
 
   async lock(name, options = {}) {
-    return acquire(await this.#currentCluster(), name, options);
+    return acquire(await this.#currentCluster(), this.#closing.signal, name, options);
   }
 
   async holder(name, options = {}) {
@@ -48,10 +52,11 @@ class Client {
   }
 
   async *watch(name, options = {}) {
-    yield* holdersOf(await this.#currentCluster(), name, options);
+    yield* holdersOf(await this.#currentCluster(), this.#closing.signal, name, options);
   }
 
   close() {
+    this.#closing.abort(new errors.Closed("the client is closed"));
     this.#cluster.close();
   }
 }

@@ -10,7 +10,7 @@ const { setImmediate: endOfTurn, setTimeout: sleep } =
 const { milliseconds, only, required, strings } = require("./arguments.js");
 const { PAUSE_MS } = require("./cluster.js");
 const errors = require("./errors.js");
-const { firstOf, onAbort } = require("./waits.js");
+const { MAX_TIMER_MS, firstOf, onAbort } = require("./waits.js");
 
 const MAX_TTL_SECONDS = 30 * 24 * 3600;
 // The holder is told of a loss after this share of the time to live, and has the rest to stop.
@@ -25,8 +25,8 @@ const FAILOVER_MS = 3000;
 const POLL_MS = 3000;
 const PLACE_MS = 4 * POLL_MS;
 const POLL_TIMEOUT_MS = 3000;
-// A first poll gives up its slot after this time, because it is probably waiting in the queue.
-const FIRST_POLL_MS = 100;
+// A poll gives up its slot after this time, because it is probably waiting in the queue.
+const SLOT_MS = 100;
 const WARNING_MS = 10_000;
 // A caller that gives up waits for this share of the client's timeout to leave the queue.
 const LEAVING_SHARE = 1 / 3;
@@ -42,12 +42,16 @@ class Lock {
   #timer;
   #failure;
   #released;
+  #forgetClient;
 
   constructor(owner, { json, sent }) {
     this.name = json.name;
     this.number = BigInt(json.number);
     this.#owner = owner;
     this.#trust(sent);
+    const close = () => this.#end(new errors.LockLost(`the client of '${this.name}' was closed`));
+    this.#forgetClient = onAbort(owner.closed, close);
+    if (owner.closed.aborted) close();
     this.#keepRenewing(sent);
   }
 
@@ -108,6 +112,7 @@ class Lock {
 
   #end(reason) {
     clearTimeout(this.#timer);
+    this.#forgetClient();
     this.#loss.abort(reason);
   }
 }
@@ -118,17 +123,24 @@ class Owner {
   #cluster;
   #name;
   #text;
+  #holdMs;
+  #holdEnd = -Infinity; // no request may free the lock before this time
+  #pollSlots; // the next poll needs one of these, unless this is null
   #id = `${hostname()}:${process.pid}:${randomUUID()}`;
   #pollsSent = 0;
   #mustLeave = false;
   #isDone = false;
   #warnAt = -Infinity;
 
-  constructor(cluster, name, ttlMs, text) {
+  /** The signal `closed` aborts when the client is closed. */
+  constructor(cluster, closed, name, { ttlMs, holdMs, text }) {
+    this.closed = closed;
     this.ttlMs = ttlMs;
     this.#cluster = cluster;
     this.#name = name;
     this.#text = text;
+    this.#holdMs = holdMs;
+    this.#pollSlots = cluster.firstPolls;
   }
 
   /** Resolves to the reply from whose request the time to live counts. */
@@ -137,7 +149,10 @@ class Owner {
       const grant = await this.#waitInQueue(deadline, signal) ?? await this.#takeNow(signal);
       try {
         const reply = await this.#confirmed(grant, deadline, signal);
-        if (reply) return reply;
+        if (reply) {
+          this.#holdEnd = performance.now() + this.#holdMs;
+          return reply;
+        }
         lateReplies++;
       } catch (error) {
         if (signal.aborted || !error.retry || performance.now() >= deadline) throw error;
@@ -149,17 +164,22 @@ class Owner {
   }
 
   keep(number, timeoutMs) {
-    return this.#renew(number, { timeoutMs, retryMs: 0, slots: this.#cluster.renewals });
+    const limits = { timeoutMs, retryMs: 0, slots: this.#cluster.renewals };
+    return this.#renew(number, this.ttlMs, limits, this.closed);
   }
 
-  #renew(number, limits, signal) {
-    return this.#cluster.ask(this.#request("PUT", { number, ttl_ms: this.ttlMs }, signal), limits);
+  #renew(number, ttlMs, limits, signal) {
+    return this.#cluster.ask(this.#request("PUT", { number, ttl_ms: ttlMs }, signal), limits);
   }
 
   /** Without a number, leaves the queue, and releases the lock if the owner has got it. */
   async giveBack(number) {
     this.#isDone = true;
     if (!this.#mustLeave) return;
+    if (performance.now() < this.#holdEnd) {
+      this.#giveBackAfterHold(number);
+      return;
+    }
     try {
       await this.#cluster.ask(this.#request("DELETE", { number }),
                               { retryMs: number ? this.ttlMs : FAILOVER_MS });
@@ -173,14 +193,23 @@ class Owner {
     }
   }
 
+  /** The last renewal may reach beyond the hold, and would then block the next run. */
+  #giveBackAfterHold(number) {
+    const left = this.#holdEnd - performance.now();
+    if (left >= this.ttlMs) return;
+    const ms = Math.min(Math.max(left, 0), MAX_TIMER_MS);
+    setTimeout(() => this.closed.aborted || this.giveBack(number), ms).unref();
+  }
+
   /** Renews a grant that is too short or too old. Returns null if the lock is gone, or if the reply
    * came too late to be of use. */
   async #confirmed(grant, deadline, signal) {
     const isFresh = ({ sent }) => performance.now() - sent < this.ttlMs * TRUSTED_SHARE / 2;
-    if (this.ttlMs <= MAX_GRANT_MS && isFresh(grant)) return grant;
+    if (this.ttlMs <= MAX_GRANT_MS && !this.#holdMs && isFresh(grant)) return grant;
     try {
       const retryMs = Math.max(deadline - performance.now(), FAILOVER_MS);
-      const reply = await this.#renew(grant.json.number, { retryMs, firstNode: grant.node }, signal);
+      const reply = await this.#renew(grant.json.number, Math.max(this.ttlMs, this.#holdMs),
+                                      { retryMs, firstNode: grant.node }, signal);
       return isFresh(reply) ? reply : null;
     } catch (error) {
       if (error instanceof errors.NotLockHolder) return null;
@@ -205,7 +234,7 @@ class Owner {
       if (performance.now() >= due) {
         // This may throw, so it comes before the slot.
         const request = this.#takeRequest(signal, { wait_ms: PLACE_MS, poll: this.#pollsSent + 1 });
-        if (this.#pollsSent === 0 && !await this.#takeSlot(deadline, signal)) break;
+        if (this.#pollSlots && !await this.#takeSlot(deadline, signal)) break;
         polls.add(this.#poll(nodes.next().value, request));
         due = performance.now() + POLL_MS;
       }
@@ -213,8 +242,14 @@ class Owner {
       if (!ended) continue;
       if (ended.reply) return ended.reply;
       polls.delete(ended.poll);
-      if (ended.error instanceof errors.LockHeld) failures.clear();
-      else due = Math.min(due, this.#pauseAfter(ended, failures) + performance.now());
+      if (ended.error instanceof errors.LockHeld) {
+        failures.clear();
+      } else if (isQueueFull(ended.error)) {
+        this.#pollSlots = this.#cluster.overflow;
+        this.#warn(ended.error);
+      } else {
+        due = Math.min(due, this.#pauseAfter(ended, failures) + performance.now());
+      }
     }
     return null;
   }
@@ -229,7 +264,7 @@ class Owner {
   }
 
   #takeSlot(deadline, signal) {
-    const slots = this.#cluster.firstPolls;
+    const slots = this.#pollSlots;
     return slots.take() || slots.wait(signal, deadline - performance.now());
   }
 
@@ -238,8 +273,12 @@ class Owner {
     request.waitMs = PLACE_MS / 2;
     const asked = this.#cluster.askNode(node, request, POLL_TIMEOUT_MS);
     const poll = this.#outcomeOf(asked).then((outcome) => ({ ...outcome, poll, node }));
-    if (this.#pollsSent === 1) {
-      firstOf([poll], FIRST_POLL_MS).then(() => this.#cluster.firstPolls.release());
+    const slots = this.#pollSlots;
+    this.#pollSlots = null;
+    if (slots) {
+      // After a full queue the slot stays taken, or the next waiter would try too soon.
+      const ended = poll.then(({ error }) => isQueueFull(error) && new Promise(() => {}));
+      firstOf([ended], SLOT_MS).then(() => slots.release());
     }
     return poll;
   }
@@ -273,15 +312,18 @@ class Owner {
   }
 }
 
-async function acquire(cluster, name, options) {
-  const { ttlSeconds, waitSeconds, text, signal } =
-    only(options, "ttlSeconds", "waitSeconds", "text", "signal");
+async function acquire(cluster, closed, name, options) {
+  const { ttlSeconds, waitSeconds, holdSeconds, text, signal } =
+    only(options, "ttlSeconds", "waitSeconds", "holdSeconds", "text", "signal");
   const ttlMs = milliseconds("ttlSeconds", ttlSeconds ?? 30, 1, MAX_TTL_SECONDS);
   const waitMs = milliseconds("waitSeconds", waitSeconds ?? Infinity, 0, Infinity);
-  const owner = new Owner(cluster, required("name", name), ttlMs, strings({ text }).text);
+  const holdMs = milliseconds("holdSeconds", holdSeconds ?? 0, 0, MAX_TTL_SECONDS);
+  const owner =
+    new Owner(cluster, closed, required("name", name), { ttlMs, holdMs, ...strings({ text }) });
   signal?.throwIfAborted();
+  closed.throwIfAborted();
   const requests = new AbortController();
-  const forget = onAbort(signal, () => requests.abort(signal.reason));
+  const forgets = [signal, closed].map((it) => onAbort(it, () => requests.abort(it.reason)));
   try {
     const reply = await owner.take(performance.now() + waitMs, requests.signal)
       .finally(() => requests.abort("the wait is over"));
@@ -291,7 +333,7 @@ async function acquire(cluster, name, options) {
     await firstOf([owner.giveBack()], cluster.timeoutMs * LEAVING_SHARE);
     throw error;
   } finally {
-    forget();
+    forgets.forEach((forget) => forget());
   }
 }
 
@@ -309,12 +351,13 @@ async function holderOf(cluster, name, options, otherThan) {
   }
 }
 
-async function* holdersOf(cluster, name, options) {
+async function* holdersOf(cluster, closed, name, options) {
+  const signal = AbortSignal.any([closed, only(options, "signal").signal ?? closed]);
   for (let known, holder; ;) {
     try {
-      holder = await holderOf(cluster, name, options, known);
+      holder = await holderOf(cluster, name, { signal }, known);
     } catch (error) {
-      if (options.signal?.aborted || !error.retry) throw error;
+      if (signal.aborted || !error.retry) throw error;
       console.warn(`ticketd: cannot see who holds the lock '${name}': ${error.message}`);
       await sleep(PAUSE_MS);
       continue;
@@ -323,6 +366,10 @@ async function* holdersOf(cluster, name, options) {
     if (number !== known) yield holder;
     known = number;
   }
+}
+
+function isQueueFull(error) {
+  return error?.cause?.code === "lock-queue-full";
 }
 
 function requestOf(method, name, parameters, isExpected, signal) {

@@ -1,6 +1,6 @@
 # Runs the program $1 as an empty node, until standard input has a line or ends. So the node and its
 # directory go away even if the tests are killed. Start this script in a process group of its own.
-# The libraries for Python and Node.js have the same file.
+# Each library has a copy of these commands.
 exec 2>&1
 trap '' PIPE  # the caller reads the log only until the node serves
 directory=$(mktemp -d "${TMPDIR:-/tmp}/ticketd-XXXXXX") || exit

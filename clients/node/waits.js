@@ -3,6 +3,8 @@
 
 const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
 
+// A timer with a longer delay would fire after 1 ms.
+const MAX_TIMER_MS = 2 ** 31 - 1;
 // The callbacks of each signal. They share a listener, because adding one searches all the others.
 const callbacksOf = new WeakMap();
 
@@ -26,7 +28,7 @@ function firstOf(promises, ms, signal) {
   const forget = onAbort(signal, () => reject(signal.reason));
   let timer;
   if (signal?.aborted) reject(signal.reason);
-  else if (ms < 2 ** 31) timer = setTimeout(resolve, Math.max(ms, 0)); // more would overflow
+  else if (ms <= MAX_TIMER_MS) timer = setTimeout(resolve, Math.max(ms, 0));
   return Promise.race([...promises, ended]).finally(() => {
     clearTimeout(timer);
     forget();
@@ -76,4 +78,4 @@ class Slots {
   }
 }
 
-module.exports = { Slots, firstOf, onAbort };
+module.exports = { MAX_TIMER_MS, Slots, firstOf, onAbort };

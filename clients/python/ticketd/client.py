@@ -12,6 +12,7 @@ from typing import Any, ClassVar, NamedTuple
 from urllib.parse import quote, urlencode
 
 from ticketd import errors, locks, sequences
+from ticketd.closing import Closing
 from ticketd.cluster import Cluster, Reply, Request
 from ticketd.settings import cluster_of
 from ticketd.texts import continues, predates
@@ -76,10 +77,12 @@ class Client:
                  ca_file: str | None = None, retry_seconds: float | None = None,
                  timeout: float = 3) -> None:
         self._cluster = cluster_of(nodes, token, ca_file, retry_seconds, timeout)
-        weakref.finalize(self, self._cluster.close)
+        self._closing = Closing()
+        weakref.finalize(self, self._cluster.close)  # only the idle connections: a lock may go on
 
     @property
     def cluster(self) -> Cluster:
+        self._closing.raise_if_closed()
         return Client.replacement or self._cluster
 
     def sequence(self, name: str, *, highest: sequences.Highest = None, cache: int = 0,
@@ -96,19 +99,21 @@ class Client:
         have stored, or a function that finds it."""
         return sequences.Timestamps(lambda: self.cluster, highest)
 
-    def lock(self, name: str, *, ttl: float = 30, wait: float | None = None,
-             text: str = "") -> locks.Lock:
+    def lock(self, name: str, *, ttl: float = 30, wait: float | None = None, text: str = "",
+             hold: float = 0) -> locks.Lock:
         """Returns a lock for one `with`, which waits up to `wait` seconds for it, or without limit.
-        The lock expires `ttl` seconds after its last renewal. Others can read `text`."""
-        return locks.Lock(self.cluster, name, ttl=ttl, wait=wait, text=text)
+        The lock expires `ttl` seconds after its last renewal. Others can read `text`. It stays
+        taken for `hold` seconds, even after a release or a crash."""
+        return locks.Lock(self.cluster, self._closing, name, ttl=ttl, wait=wait, text=text,
+                          hold=hold)
 
     def holder(self, name: str) -> locks.Holder | None:
         """Returns the holder of a lock, or None if it is free."""
-        return locks.holder_of(self.cluster, name)
+        return locks.holder_of(self.cluster, self._closing, name)
 
     def watch(self, name: str) -> Iterator[locks.Holder | None]:
         """Yields the holder of a lock now, and after each change. Waits through outages."""
-        return locks.holders_of(self.cluster, name)
+        return locks.holders_of(self.cluster, self._closing, name)
 
     def series(self, name: str, *, highest: str | Callable[[], str | None] | None = None,
                **definition: str | int) -> "Series":
@@ -118,7 +123,10 @@ class Client:
         return Series(self, name, highest, definition)
 
     def close(self) -> None:
-        """Closes the idle connections."""
+        """Ends all waits for locks, stops renewing, and sets each holder's `lost`. It releases no
+        lock, because a job may still run, so `release` goes on working. All other calls raise
+        Closed. A signal handler may call this."""
+        self._closing.close()
         self._cluster.close()
 
     def __enter__(self) -> "Client":

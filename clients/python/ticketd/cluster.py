@@ -31,6 +31,10 @@ PAUSE_SECONDS = 0.1
 MIN_ATTEMPTS = 3
 RETRIED_STATUSES = (502, 503, 504)
 REDIRECTS = (301, 307, 308)
+# The status for a certificate that fails its check. Proxies such as nginx use it too.
+UNTRUSTED = 495
+# Sockets count milliseconds in 31 bits.
+MAX_TIMEOUT_SECONDS = 2_000_000
 # How often a client looks for a ready node earlier in its list, and how long that node may take.
 MIN_RETURN_SECONDS = 10
 MAX_RETURN_SECONDS = 600
@@ -245,8 +249,9 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
         if not (retry_seconds >= 0 and timeout > 0):  # pylint: disable=chained-comparison
             raise ValueError(f"cannot retry for {retry_seconds} s, with {timeout} s per node")
         self.size = len(nodes)
-        self.timeout = timeout
+        self.timeout = min(timeout, MAX_TIMEOUT_SECONDS)
         self.first_polls = Slots()
+        self.overflow = Slots(1)  # for waiters that have found a lock's queue full
         self._slots = {"calls": Slots(), "renewals": Slots(RENEWAL_SLOTS)}
         self._nodes = nodes
         self._retry_seconds = retry_seconds
@@ -294,6 +299,9 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
         node = self._nodes[index]
         try:
             reply = node.ask(request, min(timeout, self.timeout) + request.wait)
+        except ssl.SSLCertVerificationError as error:
+            raise Refusal({"status": UNTRUSTED, "detail": f"{node.url.geturl()}: {error}"
+                           f"{node.source}. Check TICKETD_TLS_CA or ca_file"}) from error
         except (Refusal, OSError, HTTPException) as error:
             if isinstance(error, Refusal) and error.status not in RETRIED_STATUSES and not (
                     request.may_be_redirected and error.status in REDIRECTS):

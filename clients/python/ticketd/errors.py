@@ -19,6 +19,10 @@ class Unavailable(Error):
     retry = True
 
 
+class Closed(Error):
+    """The client was closed before the call had ended."""
+
+
 class Refusal(Error):
     """ticketd or a proxy has refused the request. `details` has the problem details."""
 

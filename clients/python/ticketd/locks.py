@@ -2,6 +2,7 @@
 
 import asyncio
 import collections
+import contextlib
 import functools
 import itertools
 import logging
@@ -16,8 +17,10 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from ticketd import errors
+from ticketd.closing import Closing
 from ticketd.cluster import PAUSE_SECONDS, Cluster, Reply, Request, segment_of
 from ticketd.forks import Process, this_process
+from ticketd.slots import Slots
 from ticketd.threads import Inbox, blocks_other_greenlets, in_thread, pause, start
 
 MAX_TTL_SECONDS = 30 * 24 * 3600
@@ -33,8 +36,8 @@ FAILOVER_SECONDS = 3
 POLL_SECONDS = 3
 PLACE_SECONDS = 4 * POLL_SECONDS
 POLL_TIMEOUT_SECONDS = 3
-# A first poll gives up its slot after this time, because it is probably waiting in the queue.
-FIRST_POLL_SECONDS = 0.1
+# A poll gives up its slot after this time, because it is probably waiting in the queue.
+SLOT_SECONDS = 0.1
 WARNING_SECONDS = 10
 # A caller that gives up waits for this share of the client's timeout to leave the queue.
 LEAVING_SHARE = 1 / 3
@@ -53,18 +56,20 @@ class Holder(NamedTuple):
 
 
 class Loss(threading.Event):
-    """Is set once the holder must stop: the lock may expire soon, has been released, or belongs to
-    the parent of this process. It reads the clock, so it does not depend on another thread."""
+    """Is set once the holder must stop: the lock may expire soon, has been released, belongs to the
+    parent of this process, or its client is closed. It reads the clock, so it does not depend on
+    another thread."""
 
-    def __init__(self, deadline: float) -> None:
+    def __init__(self, deadline: float, closing: Closing) -> None:
         super().__init__()
         self._deadline = deadline
+        self._closing = closing
         self._process = this_process()
 
     def is_set(self) -> bool:
         if self._process != this_process():
             return True
-        if not super().is_set() and time.monotonic() >= self._deadline:
+        if not super().is_set() and (self._closing.is_closed or time.monotonic() >= self._deadline):
             self.set()
         return super().is_set()
 
@@ -84,6 +89,11 @@ class Loss(threading.Event):
         if not self.is_set():
             self._deadline = deadline
 
+    def wake_waiters(self) -> None:
+        """Uses another thread, because a signal handler may have interrupted wait()."""
+        with contextlib.suppress(RuntimeError):  # Python is exiting, or out of threads
+            start(self.set)
+
     def _pauses(self, timeout: float | None) -> Iterator[float]:
         end = math.inf if timeout is None else time.monotonic() + timeout
         while not self.is_set() and (now := time.monotonic()) < end:
@@ -97,17 +107,20 @@ class Lock:
     number: int
     lost: Loss
 
-    def __init__(self, cluster: Cluster, name: str, *, ttl: float, wait: float | None,
-                 text: str) -> None:
+    def __init__(self, cluster: Cluster, closing: Closing, name: str, *, ttl: float,
+                 wait: float | None, text: str, hold: float) -> None:
+        # pylint: disable=too-many-arguments
         segment_of(name)  # raises if the name is missing
         if not 1 <= ttl <= MAX_TTL_SECONDS:
             raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds, but is {ttl!r}")
+        if not 0 <= hold <= MAX_TTL_SECONDS:
+            raise ValueError(f"hold must be from 0 to {MAX_TTL_SECONDS} seconds, but is {hold!r}")
         if isinstance(wait, bool) or not (wait is None or wait >= 0):
             raise ValueError(f"wait must be a number of seconds or None, but is {wait!r}")
         if not isinstance(text, str):
             raise TypeError(f"text must be a string, but is {text!r}")
         self.name = name
-        self._owner = _Owner(cluster, name, ttl, text)
+        self._owner = _Owner(cluster, closing, name, ttl=ttl, text=text, hold=hold)
         self._wait = math.inf if wait is None else wait
         self._process = this_process()
         self._uses = itertools.count()
@@ -118,8 +131,8 @@ class Lock:
         return self._acquire()
 
     def release(self) -> None:
-        """Sets `lost`, and then frees the lock or ends the wait. A failure is only logged, because
-        the lock expires by itself."""
+        """Sets `lost`, and then frees the lock or ends the wait. It never shortens `hold`. A
+        failure is only logged, because the lock expires by itself."""
         if self._process != this_process() or self._owner.is_done:
             return
         self._owner.finish()
@@ -158,18 +171,22 @@ class Lock:
 
     def _acquire(self) -> "Lock":
         owner = self._owner
+        owner.closing.add(owner.wake)
         try:
             reply = owner.take(time.monotonic() + self._wait)
             self._process = this_process()
             self.number = int(reply.json["number"])
-            self.lost = Loss(owner.trusted_until(reply))
+            self.lost = Loss(owner.trusted_until(reply), owner.closing)
             owner.raise_if_done()
             start(owner.keep_renewing, reply, self.lost)
+            owner.begin_hold()
         except BaseException:
             if not owner.is_done:
                 owner.finish()
                 owner.leave()
             raise
+        finally:
+            owner.closing.remove(owner.wake)
         return self
 
 
@@ -179,21 +196,31 @@ class _Outcome(NamedTuple):
     result: Reply | Exception
     node: int
 
+    def has_found_queue_full(self) -> bool:
+        cause = getattr(self.result, "__cause__", None)
+        return isinstance(cause, errors.Refusal) and cause.name == "lock-queue-full"
+
 
 class _Owner:  # pylint: disable=too-many-instance-attributes
     """Sends the requests of one Lock. Each take or poll has a thread, which outlives a caller that
     gives up: the request may arrive after the DELETE, and must then be undone."""
 
-    def __init__(self, cluster: Cluster, name: str, ttl: float, text: str) -> None:
+    def __init__(self, cluster: Cluster, closing: Closing, name: str, *, ttl: float, text: str,
+                 hold: float) -> None:
+        # pylint: disable=too-many-arguments
         self.is_done = False
+        self.closing = closing
         self._cluster = cluster
         self._name = name
         self._ttl = ttl
         self._text = text
+        self._hold = hold
+        self._hold_end = -math.inf  # no request may free the lock before this time
         self._ids: dict[Process, str] = collections.defaultdict(
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
         self._outcomes: Inbox[_Outcome | None] = Inbox()
         self._polls_sent = 0
+        self._poll_slots: Slots | None = cluster.first_polls  # the next poll needs one of these
         self._must_leave = False
         self._warn_at = -math.inf
 
@@ -220,8 +247,12 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
     def trusted_until(self, reply: Reply) -> float:
         return reply.sent + self._ttl * TRUSTED_SHARE
 
+    def begin_hold(self) -> None:
+        self._hold_end = time.monotonic() + self._hold
+
     def keep_renewing(self, reply: Reply, lost: Loss) -> None:
-        request = self._renewal(reply)._replace(slots="renewals")
+        self.closing.add(lost.wake_waiters)
+        request = self._renewal(reply, self._ttl)._replace(slots="renewals")
         interval = min(self._ttl / RENEWALS_PER_TTL, MAX_RENEWAL_SECONDS)
         timeout = max(interval, 2 * (time.monotonic() - reply.sent))
         failure = None
@@ -237,17 +268,23 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
                 if isinstance(error, errors.NotLockHolder):
                     break
                 due = time.monotonic() + (PAUSE_SECONDS if error.retry else interval)
+        self.closing.remove(lost.wake_waiters)
         # The holder may have seen the loss first, and released the lock because of it.
-        was_released_in_time = self.is_done and time.monotonic() < self.trusted_until(reply)
+        has_ended_in_time = ((self.is_done or self.closing.is_closed)
+                             and time.monotonic() < self.trusted_until(reply))
         lost.set()
-        if not was_released_in_time and reply.json["owner"] == self._id:
+        if not has_ended_in_time and reply.json["owner"] == self._id:
             _log.warning("lost the lock %r: %s", self._name, failure or "no renewal in time")
 
     def finish(self) -> None:
         self.is_done = True
+        self.wake()
+
+    def wake(self) -> None:
         self._outcomes.put(None)
 
     def raise_if_done(self) -> None:
+        self.closing.raise_if_closed()
         if self.is_done:
             raise errors.Error(f"the lock {self._name!r} was released before it was acquired")
 
@@ -268,6 +305,11 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def give_back(self, number: int | None) -> None:
         """Without a number, leaves the queue, and releases the lock if the owner has got it."""
+        if (hold_left := self._hold_end - time.monotonic()) > 0:
+            with contextlib.suppress(RuntimeError):  # Python is exiting, or out of threads
+                if hold_left < self._ttl:
+                    start(self._give_back_after_hold, number)
+            return
         try:
             self._cluster.ask(self._request("DELETE", number=number),
                               retry_seconds=self._ttl if number else FAILOVER_SECONDS)
@@ -277,16 +319,22 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             if number and not isinstance(error, errors.NotLockHolder):
                 _log.warning("the lock %r was not released, and will expire: %s", self._name, error)
 
+    def _give_back_after_hold(self, number: int | None) -> None:
+        """The last renewal may reach beyond the hold, and would then block the next run."""
+        if not self.closing.wait(self._hold_end - time.monotonic()):
+            self.give_back(number)
+
     def _confirmed(self, reply: Reply, deadline: float) -> Reply | None:
         """Renews a grant that is too short or too old. Returns None if the lock is gone, the reply
         came too late to be of use, or it is for the parent process."""
         def is_fresh() -> bool:
             return time.monotonic() - reply.sent < self._ttl * TRUSTED_SHARE / 2
 
-        if self._ttl > MAX_GRANT_SECONDS or not is_fresh():
+        if self._ttl > MAX_GRANT_SECONDS or self._hold or not is_fresh():
+            request = self._renewal(reply, max(self._ttl, self._hold))
             retry_seconds = max(deadline - time.monotonic(), FAILOVER_SECONDS)
             try:
-                reply = self._cluster.ask(self._renewal(reply)._replace(first_node=reply.node),
+                reply = self._cluster.ask(request._replace(first_node=reply.node),
                                           retry_seconds=retry_seconds)
             except errors.NotLockHolder:
                 return None
@@ -321,6 +369,9 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
                 return outcome.result
             if isinstance(outcome.result, errors.LockHeld):
                 failures.clear()
+            elif outcome.has_found_queue_full():
+                self._poll_slots = self._cluster.overflow
+                self._warn(outcome.result)
             else:
                 due = min(due, time.monotonic() + self._pause_after(outcome, failures))
         return None
@@ -342,8 +393,9 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def _poll(self, node: int, deadline: float) -> tuple[_Outcome | None, float]:
         """Returns an outcome that came at once, and the time for the next poll."""
-        with self._cluster.first_polls.claim() as slot:
-            if not (self._polls_sent or slot.take() or slot.wait(deadline - time.monotonic())):
+        slots, self._poll_slots = self._poll_slots, None
+        with slots.claim() if slots else contextlib.nullcontext() as slot:
+            if slot and not (slot.take() or slot.wait(deadline - time.monotonic())):
                 return None, deadline
             self._polls_sent += 1
             request = self._take_request(PLACE_SECONDS, poll=self._polls_sent)
@@ -351,7 +403,11 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             self._begin(functools.partial(
                 self._cluster.ask_node, node, request._replace(wait=PLACE_SECONDS / 2),
                 POLL_TIMEOUT_SECONDS), node)
-            return self._outcomes.get(min(FIRST_POLL_SECONDS, deadline - sent)), sent + POLL_SECONDS
+            slot_end = min(sent + SLOT_SECONDS, deadline)
+            outcome = self._outcomes.get(slot_end - sent)
+            if outcome and outcome.has_found_queue_full():  # or the next waiter would try too soon
+                pause(slot_end - time.monotonic())
+            return outcome, sent + POLL_SECONDS
 
     def _begin(self, ask: Callable[[], Reply], node: int = 0) -> None:
         def run() -> None:
@@ -369,7 +425,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         self.raise_if_done()
         start(run)
 
-    def _warn(self, error: errors.Error) -> None:
+    def _warn(self, error: Exception) -> None:
         if (now := time.monotonic()) >= self._warn_at:
             self._warn_at = now + WARNING_SECONDS
             _log.warning("still waiting for the lock %r: %s", self._name, error)
@@ -378,8 +434,9 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         return self._request("POST", wait, text=self._text, poll=poll,
                              ttl_ms=_milliseconds(min(self._ttl, MAX_GRANT_SECONDS)))
 
-    def _renewal(self, taken: Reply) -> Request:
-        return self._request("PUT", number=taken.json["number"], ttl_ms=_milliseconds(self._ttl))
+    def _renewal(self, taken: Reply, seconds: float) -> Request:
+        request = self._request("PUT", number=taken.json["number"], ttl_ms=_milliseconds(seconds))
+        return request._replace(check_wanted=self.closing.raise_if_closed)
 
     def _request(self, method: str, wait: float = 0, **parameters: object) -> Request:
         def is_expected(reply: dict[str, Any]) -> bool:
@@ -390,23 +447,25 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
         return Request(method, target, is_expected, slots="calls" if method == "POST" else None)
 
 
-def holder_of(cluster: Cluster, name: str, other_than: int | None = None) -> Holder | None:
+def holder_of(cluster: Cluster, closing: Closing, name: str,
+              other_than: int | None = None) -> Holder | None:
     """With a fencing number, or 0 for a free lock, waits a few seconds for a change."""
     wait = 0 if other_than is None else POLL_SECONDS
     try:
         held = cluster.ask(Request("GET", _target(name, wait, number=other_than),
                                    lambda it: it.get("name") == name, wait=wait,
-                                   slots=None if wait else "calls")).json
+                                   slots=None if wait else "calls",
+                                   check_wanted=closing.raise_if_closed)).json
     except errors.LockFree:
         return None
     return Holder(int(held["number"]), held["owner"], held["text"], held["since"])
 
 
-def holders_of(cluster: Cluster, name: str) -> Iterator[Holder | None]:
+def holders_of(cluster: Cluster, closing: Closing, name: str) -> Iterator[Holder | None]:
     known = None
     while True:
         try:
-            holder = holder_of(cluster, name, known)
+            holder = holder_of(cluster, closing, name, known)
         except errors.Error as error:
             if not error.retry:
                 raise
