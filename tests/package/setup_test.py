@@ -174,7 +174,8 @@ class Scripts(InDirectory):
     def test_old_or_unfinished_installations_of_conda_and_npm_are_repeated_once(self) -> None:
         self.add_apt(has_llhttp=True)
         for old in ("conda/bin/helm", "newest", "newest-postgresql", "newest-go", "newest-java",
-                    "newest-python", "npm/node_modules/ioredis", "npm/node_modules/typescript"):
+                    "newest-gradle", "newest-python", "npm/node_modules/ioredis",
+                    "npm/node_modules/typescript"):
             (self.directory / "build" / old).mkdir(parents=True)
         (self.directory / "build/npm/wanted").write_text("pg@8.0.0\n", "ascii")
         self.add_programs({"micromamba": "exit 1", "npm": 'echo ran npm "$@" >&2'})
@@ -191,7 +192,7 @@ class Scripts(InDirectory):
         script.write_text(re.sub(r"(?m)^(attempt_minutes)=.*", r"\1=0.02",
                                  script.read_text("utf-8")), "utf-8")
         for folder in ("conda", "newest", "newest-postgresql", "newest-go", "newest-java",
-                       "newest-python"):
+                       "newest-gradle", "newest-python"):
             (self.directory / "build" / folder).mkdir(parents=True)
         hanging = "trap '' TERM; exec sleep 100"
         self.add_programs({"micromamba": hanging})

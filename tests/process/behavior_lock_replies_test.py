@@ -17,6 +17,7 @@ RENEWAL_SLOTS = 256
 NUMBER = 2**62 + 1
 HELD = refusal(409, "lock-held", True, keeps_place=True)
 BUSY = refusal(503, "busy", True)
+FULL = refusal(503, "lock-queue-full", True)
 NOT_HOLDER = refusal(409, "not-lock-holder")
 FREE = response(200, '{"held":false}')
 
@@ -205,6 +206,31 @@ class Replies(Rows):
         self.client(server).lock("a", ttl=600)
         polls = sent(server, "POST")
         self.assertGreater(polls[-1].time - polls[0].time, 0.35)
+
+    @row()
+    def test_waiters_beyond_a_full_queue_try_again_ten_times_a_second_together(self):
+        def answer(request):
+            return granted(request) if has_room.is_set() else FULL
+
+        def retries():
+            return [it.time for it in sent(server, "POST") if parameters_of(it)["poll"] != "1"]
+        has_room, server = threading.Event(), self.node_with([answer])
+        client, began = self.client(server, server, server), time.monotonic()
+        waiters = [client.begin("lock", "a", ttl=600) for _ in range(40)]
+        wait_until(lambda: len(retries()) >= 20, "twenty further polls")
+        self.assertGreater(sorted(retries())[19], began + 3 + 19 * 0.09)
+        has_room.set()
+        self.assertEqual({NUMBER}, {each.result().number for each in waiters})
+
+    @row()
+    def test_a_poll_that_is_answered_after_the_release_does_not_shorten_a_hold(self):
+        is_released = threading.Event()
+        self.addCleanup(is_released.set)
+        late = self.node_with([lambda request: is_released.wait() and granted(request)])
+        other = self.node_with()
+        self.client(late, other).lock("a", ttl=10, hold=600).release()
+        is_released.set()
+        assert_holds(lambda: not sent(late, "DELETE") + sent(other, "DELETE"), "no release", 1)
 
     @row()
     def test_a_final_refusal_of_the_cluster_or_of_all_nodes_ends_the_wait(self):

@@ -9,10 +9,10 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from support.behavior import NAME, NEWEST, Rows, parameters_of, row
+from support.behavior import NAME, NEWEST, parameters_of, row
 from support.certificates import Authority
 from support.harness import main, seeded_random, wait_until
-from support.http_client import curl
+from support.lock_rows import LockRows
 from support.name_server import HOST, NameServer
 from support.pace import assert_holds
 from support.relay import Gate, Relay
@@ -21,32 +21,6 @@ from support.tiers import tier
 
 # A waiter sends a poll this often, and each keeps its place for PLACE_SECONDS.
 POLL_SECONDS, PLACE_SECONDS = 3, 12
-NO_WATCH = dict.fromkeys(("go", "java"), "no watch")
-
-
-class LockRows(Rows):
-    @functools.cached_property
-    def relay(self):
-        return Relay(self, self.node)
-
-    def shown(self, name=NAME, node=None):
-        return self.ask("GET", "lock", name, node=node)
-
-    def occupy(self, name=NAME, node=None):
-        """Takes the lock as another owner. Returns a function that releases it."""
-        number = self.ask("POST", "lock", name, "?owner=other&ttl_ms=600000", node)["number"]
-        return lambda: self.ask("DELETE", "lock", name, f"?owner=other&number={number}", node)
-
-    def wait_for_queue(self, length, name=NAME, node=None):
-        wait_until(lambda: self.shown(name, node).get("waiting") == length, f"{length} waiters")
-
-    def assert_given_back(self, name=NAME):
-        """Waits until the lock is free, and checks that it did not have to expire."""
-        wait_until(lambda: not self.shown(name)["held"], "a free lock")
-        self.assertIn("\nticketd_locks_expired_total 0\n", curl(f"{self.node.url}metrics").text)
-
-    def methods(self):
-        return [each.method for each in self.relay.requests]
 
 
 class Turns(LockRows):
@@ -125,7 +99,8 @@ class Turns(LockRows):
     @row()
     def test_wrong_arguments_are_refused_at_once(self):
         client = self.client(server := self.serve(SILENCE))
-        for wrong in ({"name": ""}, {"ttl": 0}, {"ttl": 0.5}, {"ttl": 3_000_000}):
+        for wrong in ({"name": ""}, {"ttl": 0}, {"ttl": 0.5}, {"ttl": 3_000_000}, {"hold": -1},
+                      {"hold": 3_000_000}):
             with self.noting(wrong), self.fails("invalid"):
                 client.lock(**{"name": "a", "ttl": 10, **wrong})
         self.assertEqual(0, server.connections)
@@ -261,7 +236,7 @@ class Outages(LockRows):
         release()
         self.assertEqual(waiter.result().number, int(self.shown()["number"]))
 
-    @row(**NO_WATCH)
+    @row()
     def test_a_watch_reports_each_holder_once_through_a_frozen_node_and_an_outage(self):
         cluster = self.new_cluster(3)
         frozen, *others = cluster.leader(), *cluster.followers()

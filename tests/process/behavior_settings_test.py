@@ -2,6 +2,8 @@
 # ctest: slow
 """The table of behavior: addresses, tokens, TLS and variables. See support/behavior.py."""
 
+import time
+
 from support import isolation
 from support.behavior import NEWEST, Rows, issued, refusal, row
 from support.certificates import Authority
@@ -15,6 +17,7 @@ WRONG_URLS = ("", " ", "secret", "secret:8000", "ftp://secret", "http://", "http
               "http://:8000/secret", "http://secret:0", "http://secret:65536", "http://host:secret",
               "http://a secret", "http://me:secret@host", "http://secret@host",
               "http://host?secret", "http://host/#secret", "http://[secret", "http://host\n/secret")
+UNTRUSTED = ("", 495, False)
 ONLY_JAVA = dict.fromkeys(("python", "node", "go"), "each new connection needs a lookup")
 
 
@@ -97,8 +100,8 @@ class Settings(Rows):
         with self.fails("no-token", 401, False, says="401 a token is required"):
             take(self.client(url, ca=both))
         for trust in ({"ca": other.file}, {}):
-            with self.fails("unavailable", says=f"{url}: .*(certificate|SSLHandshakeException)"):
-                take(self.client(url, token=token, retry=0, **trust))
+            with self.fails(*UNTRUSTED, says=f"{url}: .*(certificate|SSLHandshakeException)"):
+                take(self.client(url, token=token, **trust))
         driver = self.new_driver(TICKETD_NODES=url, TICKETD_TOKEN=token, TICKETD_TLS_CA=both)
         self.assertEqual("1", take(driver.client(timeout=60)))
 
@@ -124,9 +127,37 @@ class Settings(Rows):
     def test_a_trusted_certificate_for_another_host_gets_no_token(self):
         authority = self.authority()
         server = self.serve_with_tls(authority, names="subjectAltName=DNS:other.example")
-        with self.fails("unavailable", 0, True):
-            take(self.client(server, retry=0, token="secret", ca=authority.file))
+        with self.fails(*UNTRUSTED):
+            take(self.client(server, token="secret", ca=authority.file))
         self.assertEqual((1, []), (server.connections, server.requests))
+
+    @row()
+    def test_a_wrong_authority_ends_each_call_after_one_round_unless_another_node_is_trusted(self):
+        ours, other = self.authority(), self.authority("other")
+        servers = [self.serve_with_tls(other) for _ in range(2)]
+        client = self.client(*servers, ca=ours.file)
+        with self.fails(*UNTRUSTED, says="Check TICKETD_TLS_CA"):
+            client.sequence("a").next()
+        self.assertEqual([1, 1], [server.connections for server in servers])
+        for command, options in (("lock", {"ttl": 10}), ("watch", {})):
+            with self.noting(command), self.fails(*UNTRUSTED):
+                client.begin(command, "a", **options).result()
+        self.assertEqual("7", take(self.client(*servers, self.serve_with_tls(ours), ca=ours.file)))
+
+    @row()
+    def test_a_timeout_may_be_as_long_as_the_language_can_say(self):
+        server = self.serve(lambda request: time.sleep(0.1) or issued(request))
+        infinite = ["Infinity"] if self.language in ("Python", "Node.js") else []
+        for timeout in (3_000_000, 9_000_000_000, *infinite):
+            self.assertEqual("7", take(self.client(server, timeout=timeout, retry=0)))
+
+    @row()
+    def test_a_name_works_if_any_of_its_addresses_does(self):
+        names, addresses = NameServer(self), ("127.0.0.1", "127.0.0.2", "127.0.0.3")
+        names.answer(*addresses)
+        for address in addresses:
+            url = f"http://{HOST}:{self.serve(issued, host=address).server_port}"
+            self.assertEqual("7", take(self.client(url, retry=0)))
 
     @row(also="newest Java", **ONLY_JAVA)
     def test_a_known_address_needs_no_lookup_and_its_certificate_must_have_the_name(self):
@@ -148,7 +179,7 @@ class Settings(Rows):
         self.assertEqual([HOST] * len(server.requests), asked_for)
         server.requests.clear()
         context = authority.server_context("subjectAltName=DNS:other.test,IP:127.0.0.1")
-        with self.fails("unavailable", says=f"SSLHandshakeException.*{HOST}"):
+        with self.fails(*UNTRUSTED, says=f"SSLHandshakeException.*{HOST}"):
             take(client)
         self.assertEqual([], server.requests)
 
@@ -220,10 +251,12 @@ class Settings(Rows):
     @row(also="PHP")
     def test_the_final_error_names_the_node_and_the_cause(self):
         for url, cause in ((self.serve(response(503, "paused")).url, "503 paused"),
-                           (f"http://127.0.0.1:{isolation.free_port()}", "(?i:refused|connect)"),
-                           (self.serve_with_tls(self.authority()).url, "certificat")):
+                           (f"http://127.0.0.1:{isolation.free_port()}", "(?i:refused|connect)")):
             with self.fails("unavailable", 0, True, says=f"{url}: .*{cause}"):
                 take(self.client(url, retry=0))
+        url = self.serve_with_tls(self.authority()).url
+        with self.fails(*UNTRUSTED, says=f"{url}: .*certificat"):
+            take(self.client(url, retry=0))
 
 
 if __name__ == "__main__":

@@ -4,13 +4,14 @@ library_packages_test.py runs the commands that install the libraries."""
 
 import re
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 
 from support.compiled import QUICK_JVM, go_program, java_program
 from support.harness import ProcessTest, absent, main
 from support.http_client import curl
-from support.libraries import output_of
+from support.libraries import environment, output_of
 from support.markdown import joined, names, rows
 from support.node import ROOT
 from support.packages import require
@@ -20,22 +21,38 @@ PAGES = joined("docs/reference/libraries.md", "docs/ids/README.md", "docs/invoic
 # What the programs print when the page calls a function of the reader.
 PRINTED = {"insertOrder": r"1\n", "storeNumber": r"INV-2026-00001\n", "runJob": r"\d{16}\n"}
 GO = """package main
-import ("context"; "fmt"; "os"; "time"; "ticketd")
+import ("context"; "errors"; "fmt"; "os"; "os/signal"; "syscall"; "time"; "ticketd")
+var _, _ = errors.Is, signal.Notify
 var ctx, stop = context.WithCancel(context.Background())
-const largestID, newestNumber, reference = 0, "", "a"
+const largestID, newestNumber, reference, address = 0, "", "a", "east"
 func insertOrder(id int64) { fmt.Println(id) }
 func storeNumber(number string) { fmt.Println(number) }
-func runJob(_ context.Context, number int64) { fmt.Println(number); stop() }
+func runJob(job context.Context, number int64) {
+    fmt.Println(number)
+    if os.Getenv("SIGTERM") == "" { stop(); return }
+    syscall.Kill(os.Getpid(), syscall.SIGTERM)
+    <-job.Done()
+}
 func run() error { %s; return nil }
 func main() { if err := run(); err != nil { fmt.Println(err); os.Exit(1) } }
 """
 JAVA = """import java.time.*; import java.util.*; import javax.net.ssl.*; import ticketd.*;
 class Page {
+  static Cluster client;
   static long largestId = 0;
-  static String newestNumber = "", reference = "a";
+  static String newestNumber = "", reference = "a", address = "east";
   static void insertOrder(long id) { System.out.println(id); }
   static void storeNumber(String number) { System.out.println(number); }
-  static void runJob(long number) { throw new ArithmeticException("" + number); }
+  static void runJob(long number) throws Exception {
+    if (System.getenv("SIGTERM").isEmpty()) throw new ArithmeticException("" + number);
+    System.out.println(number);
+    new ProcessBuilder("sh", "-c", "kill $PPID").start();
+    try {
+      while (true) Lock.holder(client, "none");
+    } catch (Cluster.Closed e) {
+      Thread.sleep(200); // The JVM must wait for the end of the job.
+    }
+  }
   public static void main(String[] arguments) throws Exception {
     try { %s } catch (ArithmeticException e) { System.out.println(e.getMessage()); }
   }
@@ -95,8 +112,14 @@ class Manual(ProcessTest):
         code = "".join(sorted(parts, key=lambda block: "runJob" in block))
         return code.replace("http://127.0.0.1:8000", f"http://{self.node.http}")
 
-    def check(self, command):
-        self.assertRegex(output_of(*command, TICKETD_NODES=self.node.url),
+    def check(self, command, exit_code=0):
+        """The job ends with SIGTERM, unless the page is that of a release without this."""
+        has_signal = "SIGTERM" in self.statements("go")
+        done = subprocess.run(command, capture_output=True, text=True, timeout=200, check=False,
+                              env=environment(TICKETD_NODES=self.node.url,
+                                              SIGTERM="yes" * has_signal))
+        self.assertEqual((exit_code * has_signal, ""), (done.returncode, done.stderr))
+        self.assertRegex(done.stdout,
                          f"^{''.join(line for call, line in PRINTED.items() if call in PAGES)}$")
         self.assertEqual(404, curl(self.node.url + "lock/scheduler").status)
 
@@ -104,11 +127,13 @@ class Manual(ProcessTest):
         self.check(go_program(self.write("page.go", GO % self.statements("go"))))
 
     def test_the_java_code_runs_and_releases_its_lock(self):
-        self.check(java_program("Page", self.write("Page.java", JAVA % self.statements("java"))))
+        code = self.statements("java").replace("= new Cluster()", "= client = new Cluster()")
+        self.check(java_program("Page", self.write("Page.java", JAVA % code)), 143)
 
-    def test_both_languages_show_an_id_an_invoice_and_a_lock(self):
+    def test_both_languages_show_an_id_an_invoice_and_a_lock_that_ends_at_sigterm(self):
         for language in ("go", "java"):
-            self.assertEqual([], [it for it in PRINTED if it not in self.statements(language)])
+            self.assertEqual([], [it for it in (*PRINTED, "SIGTERM")
+                                  if it not in self.statements(language)])
 
     def test_the_entity_is_stored_with_its_id_or_fails_with_the_refusal(self):
         require("javac", "default-jdk-headless")

@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 import sys
+import textwrap
 from pathlib import Path
 
 from support import isolation, reference
@@ -191,9 +192,13 @@ class NodeJs(Python):
         types = (self.directory / "errors.d.ts").read_text("utf-8")
         self.assertEqual(classes.split(), re.findall(r"export class (\w+)", types))
 
-    def test_both_libraries_start_their_node_alike(self):
-        self.assertEqual((self.directory / "throwaway.sh").read_bytes(),
-                         (Python.directory / "ticketd/throwaway.sh").read_bytes())
+    def test_all_libraries_start_their_node_alike(self):
+        script = (self.directory / "throwaway.sh").read_text("utf-8")
+        for folder in ("python/ticketd", "go/ticketdtest"):
+            self.assertEqual(script, (ROOT / f"clients/{folder}/throwaway.sh").read_text("utf-8"))
+        java = (ROOT / "clients/java/src/main/java/ticketd/ThrowawayNode.java").read_text("utf-8")
+        self.assertEqual(re.sub(r"(?m)^#.*\n|  #.*", "", script),
+                         textwrap.dedent(java.split('"""')[1]).lstrip())
 
 
 if __name__ == "__main__":

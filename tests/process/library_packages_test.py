@@ -16,7 +16,8 @@ from support.http_client import curl
 from support.libraries import NODE_MODULES, environment, output_of, require_node_modules
 from support.node import ROOT
 from support.offline import offline, require_package_managers
-from support.packages import require
+from support.packages import newest, require
+from support.tiers import tier
 
 PAGE = (ROOT / "docs/reference/libraries.md").read_text("utf-8")
 PIP, NPM = re.findall(r"^    (.* install \"git\+.*)", PAGE, re.MULTILINE)
@@ -31,13 +32,13 @@ APPLICATION = """
                 await client.series("s").take("a").catch((error) => error.name));"""
 
 INSTALL = PAGE.partition("\n### Install for Go and Java\n")[2]
-GO_DOWNLOAD, GO_GIT, MAVEN_DOWNLOAD, MAVEN_GIT, DEPENDENCY = re.findall(
-    r"(?s)```(?:sh|xml)\n(.*?)```", INSTALL.partition("\n##")[0])
+GO_DOWNLOAD, GO_GIT, MAVEN_DOWNLOAD, MAVEN_GIT, DEPENDENCY, GRADLE = re.findall(
+    r"(?s)```(?:sh|xml|kotlin)\n(.*?)```", INSTALL.partition("\n##")[0])
 # For each line of their input, both programs print an id, their lock's number, and if they hold it.
-GO_FILES = {"go.mod": "module shop\n\ngo 1.19\n", "main.go": """
+GO_FILES = {"go.mod": "module example.com/shop\n\ngo 1.19\n", "main.go": """
     package main
 
-    import ("bufio"; "context"; "fmt"; "os"; "time"; "ticketd")
+    import ("bufio"; "context"; "fmt"; "os"; "time"; "example.com/shop/ticketd")
 
     func must[T any](value T, err error) T {
         if err != nil { panic(err) }
@@ -123,7 +124,7 @@ class GoAndJava(Shop):
         shutil.rmtree(self.repository)
 
     def check_go(self, install):
-        self.build(GO_FILES, f"{install} go build")
+        self.build(GO_FILES, f"{install} go mod tidy; go mod verify; go build")
         self.check_failover("./shop")
 
     def check_java(self, install):
@@ -161,12 +162,19 @@ class GoAndJava(Shop):
         self.check_go(GO_DOWNLOAD)
 
     def test_go_works_from_a_git_url(self):
+        self.check_go(GO_GIT)
+
+    def test_go_can_import_the_short_path_from_a_folder_or_from_a_git_url(self):
         # Go accepts no file URL. Git replaces the host, and may use no other protocol than `file`.
-        self.variables["REPOSITORY"] = "git.example/ticketd.git"
         for scheme in ("https", "git"):
             self.shell(f'git config --global --add "url.$URL.insteadOf" '
                        f"{scheme}://git.example/ticketd")
-        self.check_go(GO_GIT)
+        files = {name: text.replace("example.com/shop/", "") for name, text in GO_FILES.items()}
+        self.build(files, """
+            for source in ../repository/clients/go git.example/ticketd.git/clients/go@main; do
+              go mod edit -replace ticketd=$source; GOPRIVATE=git.example go mod tidy; go build
+            done""")
+        self.check_failover("./shop")
 
     def test_java_works_from_the_download(self):
         shutil.copytree(self.downloads, self.shop, dirs_exist_ok=True)
@@ -174,6 +182,15 @@ class GoAndJava(Shop):
 
     def test_java_works_from_a_git_url(self):
         self.check_java(MAVEN_GIT)
+
+    @tier("long")
+    def test_java_works_with_gradle_in_both_of_its_languages(self):
+        shutil.copytree(self.downloads, self.shop, dirs_exist_ok=True)
+        gradle = f"'{newest('gradle')}' --offline --no-daemon --quiet -g ../gradle clean classes"
+        self.build({**MAVEN_FILES, "build.gradle": f'plugins {{ id("java") }}\n{GRADLE}'},
+                   f"{gradle}; mv build.gradle build.gradle.kts; {gradle}")
+        jar = min(self.shop.glob("*[0-9].jar"))
+        self.check_failover("java", "-cp", f"build/classes/java/main:{jar}", "Shop")
 
 
 class PythonAndNode(Shop):

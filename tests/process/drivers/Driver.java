@@ -77,6 +77,11 @@ public class Driver {
     String name = given.get("name");
     String wait = given.get("wait");
     Duration ttl = duration(given.get("ttl"));
+    if (given.containsKey("text") || given.containsKey("hold")) {
+      var builder = Lock.builder(cluster, name, ttl).text(given.getOrDefault("text", ""))
+          .hold(duration(given.getOrDefault("hold", "0")));
+      return wait == null ? builder.acquire() : builder.tryAcquire(duration(wait)).orElseThrow();
+    }
     if (wait == null) return Lock.acquire(cluster, name, ttl);
     if (wait.equals("0")) return Lock.tryAcquire(cluster, name, ttl).orElseThrow();
     return Lock.tryAcquire(cluster, name, ttl, duration(wait)).orElseThrow();
@@ -93,6 +98,25 @@ public class Driver {
       case "fill" -> {
         for (int task = 0; task < 100; task++) {
           ForkJoinPool.commonPool().submit(() -> new FileInputStream(given.get("fifo")));
+        }
+      }
+      case "threads" -> {
+        return Thread.getAllStackTraces().keySet().stream()
+            .filter(thread -> thread.getName().equals("ticketd")).count();
+      }
+      case "collect" -> {
+        objects.remove(given.get("client"));
+        System.gc();
+      }
+      case "close" -> ((Cluster) target).close();
+      case "holder" -> {
+        return Lock.holder((Cluster) target, given.get("name")).map(it -> it.number() + "\n"
+            + it.owner() + "\n" + it.text() + "\n" + it.since().getEpochSecond()).orElse("");
+      }
+      case "watch" -> {
+        for (var watch = Lock.watch((Cluster) target, given.get("name")); ; ) {
+          System.err.println(
+              watch.next().map(it -> "holder " + it.number() + " " + it.text()).orElse("free"));
         }
       }
       case "sequence" -> objects.put(tag, sequence((Cluster) target, given));
@@ -164,6 +188,7 @@ public class Driver {
       fields.putAll(Map.of("error", hasNoReason ? "unavailable" : ours.name(),
           "status", ours.status, "retry", ours.canRetry(), "details", encode(ours.details())));
     }
+    if (error instanceof Cluster.Closed) fields.put("error", "closed");
     return fields;
   }
 

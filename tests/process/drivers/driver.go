@@ -9,6 +9,7 @@ import (
 	"log"
 	"net/url"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,6 +23,7 @@ var output = log.New(os.Stdout, "", 0)
 
 var sentinels = map[string]error{
 	"unavailable": ticketd.ErrUnavailable, "invalid": ticketd.ErrInvalid, "canceled": context.Canceled,
+	"closed": ticketd.ErrClosed,
 }
 
 // source is a sequence, or timestamps.
@@ -74,19 +76,33 @@ func newCluster(given form) (*ticketd.Cluster, error) {
 
 func acquire(ctx context.Context, cluster *ticketd.Cluster, given form) (*ticketd.Lock, error) {
 	name, ttl := given.Get("name"), given.duration("ttl")
+	options := []ticketd.LockOption{ticketd.WithText(given.Get("text")), ticketd.WithHold(given.duration("hold"))}
 	if given.Get("wait") == "0" {
-		return cluster.TryLock(ctx, name, ttl)
+		return cluster.TryLock(ctx, name, ttl, options...)
 	}
 	if given.Has("wait") {
 		limited, cancel := context.WithTimeout(ctx, given.duration("wait"))
 		defer cancel()
-		lock, err := cluster.Lock(limited, name, ttl)
+		lock, err := cluster.Lock(limited, name, ttl, options...)
 		if errors.Is(err, context.DeadlineExceeded) && limited.Err() != nil {
 			err = &ticketd.Refusal{Status: 409, Name: string(ticketd.ErrLockHeld), Retry: true}
 		}
 		return lock, err
 	}
-	return cluster.Lock(ctx, name, ttl)
+	return cluster.Lock(ctx, name, ttl, options...)
+}
+
+func logHolders(ctx context.Context, watch *ticketd.Watch) error {
+	for {
+		switch holder, err := watch.Next(ctx); {
+		case err != nil:
+			return err
+		case holder == nil:
+			fmt.Fprintln(os.Stderr, "free")
+		default:
+			fmt.Fprintln(os.Stderr, "holder", holder.Number, holder.Text)
+		}
+	}
 }
 
 func call(ctx context.Context, tag string, target any, command string, given form) (any, error) {
@@ -103,6 +119,21 @@ func call(ctx context.Context, tag string, target any, command string, given for
 	case "cancel":
 		cancel, _ := cancels.Load(given.Get("call"))
 		cancel.(context.CancelFunc)()
+	case "threads":
+		return runtime.NumGoroutine(), nil
+	case "collect":
+		objects.Delete(given.Get("client"))
+		runtime.GC()
+	case "close":
+		cluster.Close()
+	case "holder":
+		it, err := cluster.Holder(ctx, given.Get("name"))
+		if it == nil {
+			return "", err
+		}
+		return fmt.Sprintf("%d\n%s\n%s\n%d", it.Number, it.Owner, it.Text, it.Since.Unix()), nil
+	case "watch":
+		return "", logHolders(ctx, cluster.Watch(given.Get("name")))
 	case "sequence":
 		options := []ticketd.SequenceOption{ticketd.WithCache(int(given.integer("cache")))}
 		if given.Has("max") {

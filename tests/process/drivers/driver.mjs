@@ -3,6 +3,8 @@ import { once } from "node:events";
 import { open } from "node:fs";
 import { createInterface } from "node:readline";
 import { inspect } from "node:util";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { Client, errors } from "../../../clients/node/index.js";
 
 const [objects, calls, storedNumbers] = [new Map(), new Map(), new Map()];
@@ -20,6 +22,13 @@ const commands = {
   fill(_, { fifo }) {
     for (let thread = 0; thread < 4; thread++) open(fifo, () => {});
   },
+  threads: () => process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length,
+  collect(_, { client }) {
+    objects.delete(client);
+    setFlagsFromString("--expose-gc");
+    runInNewContext("gc")();
+  },
+  close: (client) => client.close(),
   sequence(client, { name, highest, cache, max }, tag) {
     objects.set(tag, client.sequence(name, { highest, cache: numeric(cache), max }));
   },
@@ -28,10 +37,15 @@ const commands = {
     if (stored) options.highest = () => storedNumbers.get(objects.get(tag)) ?? null;
     objects.set(tag, client.series(name, options));
   },
-  async lock(client, { name, ttl, wait, ...options }, tag) {
-    const times = { ttlSeconds: numeric(ttl), waitSeconds: numeric(wait) };
+  async lock(client, { name, ttl, wait, hold, ...options }, tag) {
+    const times =
+      { ttlSeconds: numeric(ttl), waitSeconds: numeric(wait), holdSeconds: numeric(hold) };
     objects.set(tag, await client.lock(name, { ...times, ...options }));
     return objects.get(tag).number;
+  },
+  async holder(client, { name }) {
+    const it = await client.holder(name);
+    return it ? [it.number, it.owner, it.text, Math.floor(Date.parse(it.since) / 1000)].join("\n") : "";
   },
   async watch(client, { name }) {
     for await (const holder of client.watch(name)) {
@@ -68,6 +82,7 @@ const commands = {
 function nameOf(error) {
   if (error instanceof errors.Refusal) return error.code ?? "";
   if (error instanceof errors.Unavailable) return "unavailable";
+  if (error instanceof errors.Closed) return "closed";
   if (error instanceof TypeError || error instanceof RangeError || error.syscall) return "invalid";
   return error.name === "AbortError" ? "canceled" : error.name;
 }

@@ -2,6 +2,8 @@
 
 import asyncio
 import concurrent.futures
+import datetime
+import gc
 import os
 import sys
 import threading
@@ -24,7 +26,7 @@ def converted(given, kind, *names):
 
 
 def new_lock(client, given):
-    return client.lock(**converted(given, float, "ttl", "wait"))
+    return client.lock(**converted(given, float, "ttl", "wait", "hold"))
 
 
 def cancel(tag):
@@ -43,6 +45,11 @@ def call(tag, target, command, given):
         case "fill":
             loop.set_default_executor(concurrent.futures.ThreadPoolExecutor(1))
             loop.call_soon_threadsafe(loop.run_in_executor, None, os.open, given["fifo"], 0)
+        case "threads":
+            return threading.active_count()
+        case "collect":
+            del objects[given["client"]]
+            gc.collect()
         case "sequence":
             objects[tag] = target.sequence(**converted(given, int, "highest", "cache", "max"))
         case "timestamps":
@@ -54,6 +61,10 @@ def call(tag, target, command, given):
         case "lock":
             objects[tag] = new_lock(target, given).acquire()
             return objects[tag].number
+        case "holder":
+            if holder := target.holder(**given):
+                since = datetime.datetime.fromisoformat(holder.since).timestamp()
+                return f"{holder.number}\n{holder.owner}\n{holder.text}\n{int(since)}"
         case "watch":
             for holder in target.watch(**given):
                 os.write(2, (f"holder {holder.number} {holder.text}\n" if holder
@@ -80,7 +91,7 @@ def call(tag, target, command, given):
             while not target.lost:
                 last, now = now, time.time()
             return last
-        case "create" | "release":
+        case "create" | "release" | "close":
             getattr(target, command)()
     return ""
 
@@ -103,7 +114,7 @@ def describe(error):
     if isinstance(error, ticketd.Refusal):
         fields.update(error=error.name or "", status=error.status, details=urlencode(error.details))
     for kind, name in ((ticketd.Unavailable, "unavailable"), (asyncio.CancelledError, "canceled"),
-                       ((ValueError, OSError), "invalid")):
+                       ((ValueError, OSError), "invalid"), (ticketd.errors.Closed, "closed")):
         if isinstance(error, kind):
             fields["error"] = name
     return fields

@@ -56,7 +56,7 @@ def go_program(*sources, go="go", race=False):
                   GOPATH=directory / "go")
 
     require(go, "golang-go")
-    files = [*sources, *sorted((ROOT / "clients/go").glob("*.*"))]
+    files = [*sources, *sorted((ROOT / "clients/go").rglob("*.*"))]
     return [_built(go, race, files, build) / "program"]
 
 

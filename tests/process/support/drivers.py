@@ -10,11 +10,15 @@ Warnings go to standard error. Times are in seconds.
               ping
               cancel call                                      cancels, aborts or interrupts it
               fill fifo                                        blocks the application's thread pool
+              threads                                          how many threads or timers it has
+              collect client                                   drops the client, and collects garbage
     client    sequence name [highest cache max]                a sequence
               timestamps [highest]                             an object like a sequence
               series name [highest stored format start dates]  a series
-              lock name [ttl wait text]                        a lock, and its fencing number
+              lock name [ttl wait text hold]                   a lock, and its fencing number
+              holder name                                      its number, owner, text and Unix time
               watch name                                       none; logs each holder
+              close
     sequence  next [times]                                     that many ids, one after the other
               range count                                      the first and the last id
     series    create
@@ -51,11 +55,12 @@ from support.packages import newest, require
 DRIVERS = ROOT / "tests/process/drivers"
 # The arguments that a test may pass by position.
 POSITIONS = {"sequence": ["name"], "series": ["name"], "lock": ["name"], "watch": ["name"],
-             "range": ["count"], "take": ["reference"], "batch": ["documents"],
+             "holder": ["name"], "range": ["count"], "take": ["reference"], "batch": ["documents"],
              "void": ["reference", "reason"], "store": ["number"]}
 RESULTS = {"next": lambda text: int(text) if text.isdigit() else [*map(int, text.split())],
            "range": lambda text: tuple(map(int, text.split())), "batch": str.splitlines,
-           "held": {"true": True, "false": False}.__getitem__, "spin": float}
+           "held": {"true": True, "false": False}.__getitem__, "spin": float, "threads": int,
+           "holder": str.splitlines}
 
 
 @functools.cache
@@ -80,8 +85,9 @@ def command_of(language):
 
 
 class Failure(Exception):
-    """`name` is that of a refusal, "" for a proxy's, or "unavailable", "invalid" or "canceled".
-    `trace` is all that the language would print, and `details` has the refusal's texts."""
+    """`name` is that of a refusal, "" for a proxy's, or "unavailable", "invalid", "closed" or
+    "canceled". `trace` is all that the language would print, and `details` has the refusal's
+    texts."""
 
     def __init__(self, fields):
         super().__init__(fields)

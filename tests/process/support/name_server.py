@@ -7,6 +7,7 @@ from support import isolation
 
 HOST = "tickets.test"
 FILES = {"/etc/hosts": f"127.0.0.1 {HOST}\n",
+         "/etc/host.conf": "multi on\n",
          "/etc/nsswitch.conf": "hosts: files dns\n",
          "/etc/resolv.conf": "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n"}
 
@@ -29,8 +30,8 @@ class NameServer:
                             "ascii")
         test.driver = test.new_driver(JDK_JAVA_OPTIONS=f"-Djava.security.properties={settings}")
 
-    def answer(self, address):
-        self._hosts.write_text(f"{address} {HOST}\n", "ascii")
+    def answer(self, *addresses):
+        self._hosts.write_text("".join(f"{each} {HOST}\n" for each in addresses), "ascii")
 
     def fail(self):
         """Lets each lookup fail at once, because the name server's port is closed."""

@@ -1,8 +1,8 @@
 """Skips a test whose packages are missing. In scripts/test, which has installed them, such a test
 fails instead (see tests/run_cases.py), unless they come from conda-forge.
 
-If scripts/setup finds micromamba, it also installs the newest Python, Go, Java and PostgreSQL. To
-use that PostgreSQL, and the newest Django and SQLAlchemy, run a test with
+If scripts/setup finds micromamba, it also installs the newest Python, Go, Java, Gradle and
+PostgreSQL. To use that PostgreSQL, and the newest Django and SQLAlchemy, run a test with
 build/newest/bin/python."""
 
 import os
@@ -14,7 +14,8 @@ from pathlib import Path
 BUILD = Path(__file__).resolve().parents[3] / "build"
 # The folder into which scripts/setup installs the newest version of each program.
 NEWEST_FOLDERS = {"django-admin": "newest", "go": "newest-go", "java": "newest-java",
-                  "postgres": "newest-postgresql", "python": "newest-python"}
+                  "gradle": "newest-gradle", "postgres": "newest-postgresql",
+                  "python": "newest-python"}
 # Has Django, SQLAlchemy and the drivers, with the newest Python that they all support.
 NEWEST = (BUILD / "newest").resolve()
 RUNS_IN_NEWEST = Path(sys.prefix).resolve() == NEWEST

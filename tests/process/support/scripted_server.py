@@ -26,15 +26,16 @@ class ScriptedServer(http.server.ThreadingHTTPServer):
     # pylint: disable=too-many-instance-attributes
     request_queue_size = 1024
 
-    def __init__(self, test, script, tls=None, port=0):
-        super().__init__(("127.0.0.1", port), _Handler)
+    def __init__(self, test, script, tls=None, port=0, host="127.0.0.1"):
+        # pylint: disable=too-many-arguments
+        super().__init__((host, port), _Handler)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.script = list(script)
         self.requests = []
         self.health = response(200)
         self.connections = self.checks = 0
-        self.address = f"127.0.0.1:{self.server_port}"
+        self.address = f"{host}:{self.server_port}"
         self.url = f"{'https' if tls else 'http'}://{self.address}"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
         test.addCleanup(self.server_close)
