@@ -83,8 +83,9 @@ public final class Sequence {
   private final int cacheSize;
   private final long max;
   private final int maxCount;
-  /** Only the sending thread uses it. All ids are unsigned. */
+  // Only the sending thread uses these two. All ids are unsigned.
   private long highest;
+  private CountDownLatch lastLeft = new CountDownLatch(0);
 
   // The monitor guards these. The spare ids come after the cached ones, and fill a whole cache.
   private final Object monitor = new Object();
@@ -173,18 +174,21 @@ public final class Sequence {
   /** Serves one group after the other, and then fills the cache. */
   private void send() throws InterruptedException {
     while (true) {
+      synchronized (monitor) {
+        isSending = !unsent.isEmpty() || needsPrefetch();
+        if (!isSending) return;
+      }
+      // If the last callers call again, they share this request instead of just missing it.
+      lastLeft.await();
       Group group;
       synchronized (monitor) {
         group = unsent.poll();
-        isSending = group != null || needsPrefetch();
-        if (!isSending) return;
       }
       if (group == null) {
         prefetch();
       } else if (group.waiting.get() > 0) {
+        lastLeft = group.allLeft;
         group.first.run();
-        // If these callers call again, they share the next request instead of just missing it.
-        group.allLeft.await();
       }
     }
   }
