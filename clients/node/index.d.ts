@@ -122,9 +122,9 @@ export class Client {
   holder(name: string, options?: CallOptions): Promise<Holder | null>;
   /** Yields the holder of a lock now, and after each change. Waits through outages. */
   watch(name: string, options?: CallOptions): AsyncIterableIterator<Holder | null>;
-  /** Ends all waits for locks, stops renewing, and aborts each holder's `lost`. It releases no lock,
-   * because a job may still run, so `release` goes on working. All other calls throw Closed. Idle
-   * connections do not keep the process alive, so this call is optional. */
+  /** Ends all waits for locks, stops renewing, and aborts each holder's `lost`. It releases no
+   * lock, because a job may still run, so `release` goes on working. All other calls throw Closed.
+   * Idle connections do not keep the process alive, so this call is optional. */
   close(): void;
 }
 

@@ -31,8 +31,8 @@ class Jobs(LockRows):
         client = self.client(self.relay)
         client.lock(NAME, ttl=600, hold=1).release()
         self.assert_given_back()
-        _, renewal, release = self.relay.requests
-        self.assertGreater(release.time, renewal.time + 1)
+        times = {request.method: request.time for request in self.relay.requests}
+        self.assertGreater(times["DELETE"], times["PUT"] + 1)
         lock, taken = client.lock(NAME, ttl=600, hold=0.2), time.monotonic()
         wait_until(lambda: time.monotonic() > taken + 0.2, "the end of the hold")
         self.assertTrue(self.shown()["held"])

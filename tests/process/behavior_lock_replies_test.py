@@ -35,7 +35,7 @@ def sent(server, method):
     return [each for each in server.requests if each.method == method]
 
 
-class Replies(Rows):
+class ReplyRows(Rows):
     def node_with(self, takes=(granted,), renewals=(granted,), releases=(FREE,)):
         """Returns a server that has a script for each method."""
         scripts = {"POST": [*takes], "PUT": [*renewals], "DELETE": [*releases]}
@@ -51,6 +51,8 @@ class Replies(Rows):
         with ThreadPoolExecutor(len(cases)) as pool:
             list(pool.map(lambda arguments: step(*arguments), cases))
 
+
+class Holders(ReplyRows):
     @row()
     def test_a_holder_without_answers_is_told_before_its_lock_expires(self):
         def lose(renewals, asks):
@@ -98,6 +100,8 @@ class Replies(Rows):
         self.assertEqual([str(NUMBER)] * 3,
                          [parameters_of(each)["number"] for each in sent(server, "DELETE")])
 
+
+class Takes(ReplyRows):
     @row()
     def test_a_try_passes_over_a_silent_node(self):
         def take(*servers):

@@ -25,7 +25,7 @@ def take(client):
     return client.series("s").take("a")
 
 
-class Settings(Rows):
+class SettingRows(Rows):
     def authority(self, name="ours"):
         return Authority(self.new_cluster().directory, name)
 
@@ -37,6 +37,8 @@ class Settings(Rows):
             self.driver.client(**settings)
         self.assertNotIn("secret", raised.exception.trace)
 
+
+class Settings(SettingRows):
     @row()
     def test_addresses_and_tokens_are_trimmed(self):
         servers = [self.serve(each) for each in (response(503), response(503), issued)]

@@ -1,5 +1,6 @@
 """Tells the locks of a client that it was closed."""
 
+import functools
 from collections.abc import Callable
 
 from ticketd.errors import Closed
@@ -25,7 +26,7 @@ class Closing:
     def wait(self, seconds: float) -> bool:
         """Returns true if the client is closed before the time is over."""
         bell: Inbox[None] = Inbox()
-        self.add(ring := lambda: bell.put(None))
+        self.add(ring := functools.partial(bell.put, None))
         bell.get(seconds)
         self.remove(ring)
         return self.is_closed

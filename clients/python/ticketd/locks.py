@@ -220,7 +220,7 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
             lambda: f"{socket.gethostname()}:{os.getpid()}:{uuid.uuid4().hex}")
         self._outcomes: Inbox[_Outcome | None] = Inbox()
         self._polls_sent = 0
-        self._poll_slots: Slots | None = cluster.first_polls  # the next poll needs one of these
+        self._poll_slots: Slots | None = cluster.first_polls  # shared, for the next poll
         self._must_leave = False
         self._warn_at = -math.inf
 
@@ -393,9 +393,9 @@ class _Owner:  # pylint: disable=too-many-instance-attributes
 
     def _poll(self, node: int, deadline: float) -> tuple[_Outcome | None, float]:
         """Returns an outcome that came at once, and the time for the next poll."""
-        slots, self._poll_slots = self._poll_slots, None
-        with slots.claim() if slots else contextlib.nullcontext() as slot:
-            if slot and not (slot.take() or slot.wait(deadline - time.monotonic())):
+        slots, self._poll_slots = self._poll_slots or Slots(1), None
+        with slots.claim() as slot:
+            if not (slot.take() or slot.wait(deadline - time.monotonic())):
                 return None, deadline
             self._polls_sent += 1
             request = self._take_request(PLACE_SECONDS, poll=self._polls_sent)

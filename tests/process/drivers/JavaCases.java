@@ -122,9 +122,10 @@ public class JavaCases {
     }
   }
 
-  public static void main(String[] names) {
+  /** Exits even if threads of the case still run. */
+  public static void main(String[] arguments) {
     try {
-      for (String name : names) JavaCases.class.getDeclaredMethod(name).invoke(null);
+      JavaCases.class.getDeclaredMethod(arguments[0]).invoke(null);
       System.exit(0);
     } catch (ReflectiveOperationException e) {
       e.printStackTrace();

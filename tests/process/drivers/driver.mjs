@@ -45,7 +45,8 @@ const commands = {
   },
   async holder(client, { name }) {
     const it = await client.holder(name);
-    return it ? [it.number, it.owner, it.text, Math.floor(Date.parse(it.since) / 1000)].join("\n") : "";
+    if (!it) return "";
+    return [it.number, it.owner, it.text, Math.floor(Date.parse(it.since) / 1000)].join("\n");
   },
   async watch(client, { name }) {
     for await (const holder of client.watch(name)) {

@@ -11,7 +11,7 @@ Warnings go to standard error. Times are in seconds.
               cancel call                                      cancels, aborts or interrupts it
               fill fifo                                        blocks the application's thread pool
               threads                                          how many threads or timers it has
-              collect client                                   drops the client, and collects garbage
+              collect client                                   drops it, and collects garbage
     client    sequence name [highest cache max]                a sequence
               timestamps [highest]                             an object like a sequence
               series name [highest stored format start dates]  a series

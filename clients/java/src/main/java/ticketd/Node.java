@@ -84,7 +84,7 @@ final class Node {
   private Response send(Connection connection, Request request, long deadline)
       throws IOException, InterruptedException {
     try {
-      Response response = connection.exchange(encode(request), deadline);
+      final Response response = connection.exchange(encode(request), deadline);
       if (connection.isOpen()) idle.push(connection);
       if (isClosed) closeIdle();
       abandoned.set(null);
