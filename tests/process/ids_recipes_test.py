@@ -19,11 +19,11 @@ django.setup()
 call_command("makemigrations", "shop", verbosity=0)
 call_command("makemigrations", "--check", verbosity=0)
 call_command("migrate", verbosity=0)
-from shop.models import Purchase
+from shop.models import Order
 try:
-    Purchase.objects.create()
-    Purchase.objects.bulk_create([Purchase(), Purchase()])
-    print(*Purchase.objects.order_by("id").values_list("id", flat=True))
+    Order.objects.create()
+    Order.objects.bulk_create([Order(), Order()])
+    print(*Order.objects.order_by("id").values_list("id", flat=True))
 except ticketd.Refusal as error:
     print(error.name)
 """
@@ -31,16 +31,16 @@ DATABASE = """
 from sqlalchemy import create_engine, orm, text
 engine, Base = create_engine("sqlite:///shop.db"), orm.declarative_base()
 with engine.begin() as connection:
-    connection.execute(text("CREATE TABLE IF NOT EXISTS purchases (id bigint PRIMARY KEY)"))
+    connection.execute(text("CREATE TABLE IF NOT EXISTS orders (id bigint PRIMARY KEY)"))
 """
 SQLALCHEMY = """
 from sqlalchemy import exc, orm, select
-from tables import Purchase, engine
+from tables import Order, engine
 with orm.Session(engine) as session:
-    session.add_all([Purchase(), Purchase(), Purchase()])
+    session.add_all([Order(), Order(), Order()])
     try:
         session.commit()
-        print(*session.scalars(select(Purchase.id).order_by(Purchase.id)))
+        print(*session.scalars(select(Order.id).order_by(Order.id)))
     except exc.StatementError as error:
         print(error.orig.name)
 """
