@@ -5,6 +5,8 @@ import asyncio
 import contextlib
 import itertools
 import json
+import os
+import signal
 import socket
 import sys
 import threading
@@ -69,6 +71,16 @@ class Locks(ProcessTest):
                 lock.lost.postpone(time.monotonic() + 400)
             self.assertTrue(lock.lost)
             wait_until(lambda: logged.output, "the warning")
+
+    def test_a_signal_handler_that_closes_the_client_wakes_the_holder_before_a_renewal(self):
+        def wait_for_signal():
+            signal.signal(signal.SIGTERM, lambda *_: self.client.close())
+            with self.client.lock("a", ttl=60_000) as lock:
+                threading.Timer(0.1, os.kill, (os.getpid(), signal.SIGTERM)).start()
+                return lock.lost.wait()
+        with mock.patch("ticketd.locks.MAX_RENEWAL_SECONDS", 10_000):
+            self.assertTrue(in_fork(wait_for_signal))
+        self.assertIsNone(self.client.holder("a"))
 
     def test_a_release_by_another_thread_ends_the_wait(self):
         with self.client.lock("a"), ThreadPoolExecutor() as pool:
