@@ -54,9 +54,9 @@ const llhttp_settings_t& Parser::callbacks() {
 Parsed Parser::next(std::string_view& input) {
   ENSURE(phase_ != Phase::kFailed);
   if (phase_ == Phase::kBody) return next_body(input);
-  // Pipelines usually repeat one request. Equal bytes have the same result, so parse them once.
+  // A client usually repeats one request. Equal bytes have the same result, so parse them once.
   // docs/internals/benchmarks.md#shortcuts says what that is worth.
-  const bool holds_last_request = head_was_read_ && !head_.empty() && !fields_.has_body;
+  const bool holds_last_request = head_was_read_ && !fields_.has_body;
   if (holds_last_request && input.starts_with(head_)) {
     input.remove_prefix(head_.size());
     return fields_.request;
@@ -85,15 +85,10 @@ Parsed Parser::next_head(std::string_view& input) {
       input.remove_prefix(offset);
       continue;
     }
-    const bool whole = found == LineScanner::Found::kEmptyLine;
-    const std::string_view taken = seen.substr(0, offset);
+    head_.append(seen.substr(0, offset));
     input.remove_prefix(offset);
-    const bool is_repeated = input.starts_with(taken);
-    if (!whole || !head_.empty() || is_repeated) {
-      head_.append(taken);
-    }
-    if (whole) {
-      return read_head(head_.empty() ? taken : head_, input);
+    if (found == LineScanner::Found::kEmptyLine) {
+      return read_head(head_, input);
     }
     if (head_.size() == limits_.header_bytes) {
       return fail(
@@ -107,7 +102,7 @@ Parsed Parser::next_head(std::string_view& input) {
 void Parser::forget_request() {
   head_was_read_ = false;
   fields_ = {};
-  if (!head_.empty()) clear_keeping(head_, 0);
+  clear_keeping(head_, 0);
   clear_keeping(body_, kBytesKept);
 }
 
@@ -128,7 +123,6 @@ Parsed Parser::read_head(std::string_view head, std::string_view& input) {
 }
 
 Parsed Parser::begin_body(std::string_view& input) {
-  keep_views();
   phase_ = Phase::kBody;
   lines_.reset();
   framing_bytes_ = 0;
@@ -149,23 +143,6 @@ llhttp_errno_t Parser::execute_head(std::string_view head, std::size_t request_l
     head.remove_prefix(minor + 1);
   }
   return llhttp_execute(&llhttp_, head.data(), head.size());
-}
-
-/// Copies the strings that the request points to, because the caller may reuse its buffer.
-void Parser::keep_views() {
-  Request& request = fields_.request;
-  if (request.target.data() != target_.data()) {
-    target_ = request.target;
-    request.set_target(target_);
-  }
-  host_ = request.host;
-  request.host = host_;
-  idempotency_key_ = request.idempotency_key;
-  request.idempotency_key = idempotency_key_;
-  authorization_ = request.authorization;
-  request.authorization = authorization_;
-  origin_ = request.origin;
-  request.origin = origin_;
 }
 
 Parsed Parser::next_body(std::string_view& input) {

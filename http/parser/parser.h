@@ -81,7 +81,6 @@ class Parser {
   Parsed begin_body(std::string_view& input);
   Parsed next_body(std::string_view& input);
   void forget_request();
-  void keep_views();
   Parsed complete();
   Parsed fail(Status status, std::string_view message);
   Parsed llhttp_failure();
@@ -114,17 +113,11 @@ class Parser {
   Phase phase_ = Phase::kHead;
   LineScanner lines_;
   bool seen_line_ = false;
-  /// Buffer for a head that arrives in several pieces, or that the next request repeats. After
-  /// parsing, the views in the request point into it.
+  /// The head of the current or the last request, whose views point into it.
   std::string head_;
   bool head_was_read_ = false;
-  /// Storage for the request's strings when they cannot point into the input: the body arrives in a
-  /// later read, or the target needed a leading slash.
+  /// The target, if it needed a leading slash.
   std::string target_;
-  std::string host_;
-  std::string idempotency_key_;
-  std::string authorization_;
-  std::string origin_;
   /// The part of the body that was received.
   std::string body_;
   Fields fields_;
