@@ -61,10 +61,7 @@ void Applier::begin_save(const raft::Entries& saved) {
 
 void Applier::end_save() {
   is_saving_little_ = false;
-  if (!after_save_) return;
-  // One turn makes the acknowledgment, and the next one sends it.
-  loop_.defer(
-      lifetime_.guard([this, next = std::exchange(after_save_, {})] { loop_.defer(next); }));
+  if (after_save_) loop_.defer(std::exchange(after_save_, {}));
 }
 
 void Applier::begin_install() {

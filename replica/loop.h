@@ -20,8 +20,8 @@ class Loop {
   virtual raft::Time now() = 0;
   /// Calls `turn` once, after all events that are already pending.
   virtual void defer(std::function<void()> turn) = 0;
-  /// Like defer(), but calls the handler that was passed to on_turn(). Avoids the allocation,
-  /// because turns are the most frequent calls.
+  /// Calls the handler that was passed to on_turn(), after the events that the loop has already
+  /// taken from the kernel.
   virtual void defer_turn() = 0;
   /// Call this once, before the first defer_turn().
   virtual void on_turn(std::function<void()> handler) = 0;

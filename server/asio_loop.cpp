@@ -13,10 +13,6 @@ raft::Time AsioLoop::now() {
 
 void AsioLoop::defer(std::function<void()> turn) { asio::post(context_, std::move(turn)); }
 
-void AsioLoop::defer_turn() {
-  asio::post(context_, [this] { turn_handler_(); });
-}
-
 void AsioLoop::set_alarm(raft::Time when) {
   wanted_ = when;
   if (!armed_ || when < *armed_) arm();
@@ -31,7 +27,7 @@ void AsioLoop::arm() {
     if (!wanted_) return;
     if (now() < *wanted_) return arm();
     wanted_.reset();
-    handler_();
+    io::Rounds::of(context_).run(handler_);
   });
 }
 

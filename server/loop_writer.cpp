@@ -17,10 +17,17 @@ namespace {
 /// The latest job has a weight of 1/kWeight in the moving average.
 constexpr int kWeight = 8;
 
+/// Set while the loop's own thread runs a job.
+thread_local std::vector<LoopWriter::Job>* completions_of_job = nullptr;
+
 }  // namespace
 
 LoopWriter::LoopWriter(asio::io_context& loop, Limits limits)
-    : loop_(loop), limits_(limits), timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)) {
+    : loop_(loop),
+      limits_(limits),
+      rounds_(io::Rounds::of(loop)),
+      task_(loop, [this] { run_first_job(); }, io::Task::Place::kLast),
+      timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)) {
   if (timer_ < 0) {
     throw std::system_error(errno, std::generic_category(), "timerfd_create");
   }
@@ -35,6 +42,11 @@ LoopWriter::~LoopWriter() {
   ::close(timer_);
 }
 
+void LoopWriter::post_to(asio::io_context& loop, Job done) {
+  if (completions_of_job != nullptr) return completions_of_job->push_back(std::move(done));
+  asio::post(loop, [&loop, done = std::move(done)] { io::Rounds::of(loop).run(done); });
+}
+
 void LoopWriter::post(Job job) {
   const std::lock_guard lock(mutex_);
   if (stopping_) return;
@@ -43,20 +55,13 @@ void LoopWriter::post(Job job) {
   ++waiting_;
   if (on_loop_) {
     jobs_.push_back(std::move(job));
-    post_turn();
+    task_.schedule();
   } else {
     worker_.post([this, job = std::move(job)]() mutable { do_and_time(std::move(job)); });
   }
 }
 
-void LoopWriter::post_turn() {
-  // Post twice, so that the job is queued after anything else that the current handler posts.
-  asio::post(loop_, [&loop = loop_, turn = lifetime_.guard([this] { take_turn(); })]() mutable {
-    asio::post(loop, std::move(turn));
-  });
-}
-
-void LoopWriter::take_turn() {
+void LoopWriter::run_first_job() {
   Job job;
   {
     const std::lock_guard lock(mutex_);
@@ -65,6 +70,7 @@ void LoopWriter::take_turn() {
     if (busy_ || on_standby_ || jobs_.empty()) return;
     job = std::move(jobs_.front());
     jobs_.pop_front();
+    rounds_.pause();
     busy_ = true;
   }
   // Setting the timer is a system call, so one setting covers many jobs. If the timer fires between
@@ -73,12 +79,22 @@ void LoopWriter::take_turn() {
     timer_fires_at_ = now + 2 * limits_.timeout;
     set_timer(2 * limits_.timeout);
   }
+  completions_of_job = &completions_;
   do_and_time(std::move(job));
-  std::unique_lock lock(mutex_);
-  busy_ = false;
-  if (on_standby_) wake_standby();
-  changed_.wait(lock, [this] { return !on_standby_; });
-  if (!jobs_.empty()) post_turn();
+  completions_of_job = nullptr;
+  {
+    std::unique_lock lock(mutex_);
+    busy_ = false;
+    if (on_standby_) {
+      changed_.notify_all();
+      asio::post(loop_, [] {});  // the standby thread may be waiting for an event
+      changed_.wait(lock, [this] { return !on_standby_; });
+    }
+    rounds_.resume();
+    if (!jobs_.empty()) task_.schedule();
+  }
+  for (const Job& done : completions_) done();
+  completions_.clear();
 }
 
 void LoopWriter::do_and_time(Job job) {
@@ -128,13 +144,6 @@ void LoopWriter::run_loop() {
   }
 }
 
-void LoopWriter::wake_standby() {
-  changed_.notify_all();
-  // Wake the standby thread with an empty event. Let the worker thread post it, because Asio may
-  // hold back an event from this thread until the current handler returns.
-  worker_.post([&loop = loop_] { asio::post(loop, [] {}); });
-}
-
 bool LoopWriter::busy() {
   const std::lock_guard lock(mutex_);
   return busy_;
@@ -148,7 +157,7 @@ void LoopWriter::stop() {
     ENSURE(!busy_);
     rest = std::move(jobs_);
   }
-  lifetime_.end();
+  task_.cancel();
   for (const Job& job : rest) store::do_or_end(job);
   worker_.stop();
   set_timer(std::chrono::nanoseconds(1));

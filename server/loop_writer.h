@@ -9,8 +9,9 @@
 #include <mutex>
 #include <thread>
 #include <utility>
+#include <vector>
 
-#include "base/lifetime.h"
+#include "net/io/rounds.h"
 #include "store/executor.h"
 #include "store/worker.h"
 
@@ -35,6 +36,10 @@ class LoopWriter final : public store::Executor {
     std::chrono::microseconds quick{1'000};
   };
 
+  /// The concurrency hint that `loop` needs. With 1, Asio would hide from the standby thread what
+  /// the handler with the hung job has posted.
+  static constexpr int kThreads = 2;
+
   /// `loop` must outlive this object. The thread that runs `loop` must also create and destroy this
   /// object.
   explicit LoopWriter(asio::io_context& loop) : LoopWriter(loop, Limits()) {}
@@ -44,8 +49,12 @@ class LoopWriter final : public store::Executor {
   LoopWriter(const LoopWriter&) = delete;
   LoopWriter& operator=(const LoopWriter&) = delete;
 
-  /// Runs the job after all pending work of the loop, so that messages to other members are sent
-  /// first.
+  /// Runs `done` on the loop. Thread-safe. If the caller is a job on the loop's own thread, `done`
+  /// follows it in the same round.
+  static void post_to(asio::io_context& loop, Job done);
+
+  /// Runs the job at the end of the round, so that messages to other members are sent first. Call
+  /// this only on the event loop.
   void post(Job job) override;
   /// Runs the job on the worker thread.
   void set_alarm(std::chrono::microseconds delay, Job job) override {
@@ -57,23 +66,22 @@ class LoopWriter final : public store::Executor {
  private:
   using Clock = std::chrono::steady_clock;
 
-  void post_turn();
-  void take_turn();
+  void run_first_job();
   void do_and_time(Job job);
   /// Wakes the standby thread after this delay.
   void set_timer(std::chrono::nanoseconds delay);
   void stand_by();
   void run_loop();
-  void wake_standby();
   bool busy();
 
   asio::io_context& loop_;
   const Limits limits_;
-  /// Ended by stop(), so that this object's handlers do nothing if they are still queued on
-  /// the event loop. Use only on the event loop's thread.
-  Lifetime lifetime_;
+  io::Rounds& rounds_;
+  io::Task task_;
+  /// What the running job has passed to post_to().
+  std::vector<Job> completions_;
   int timer_ = -1;
-  /// timer_ fires at this time or shortly after. Use only in take_turn().
+  /// timer_ fires at this time or shortly after. Use only in run_first_job().
   Clock::time_point timer_fires_at_;
 
   std::mutex mutex_;

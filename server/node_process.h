@@ -20,6 +20,7 @@
 #include "server/join/join_progress.h"
 #include "server/join/list_watch.h"
 #include "server/join/member_disk.h"
+#include "server/loop_writer.h"
 #include "server/run.h"
 #include "server/security/certificate_expiry.h"
 #include "server/security/client_security.h"
@@ -82,7 +83,7 @@ class NodeProcess {
   Signals& signals_;
   Serving serving_;
 
-  asio::io_context context_{1};
+  asio::io_context context_{LoopWriter::kThreads};
   asio::executor_work_guard<asio::io_context::executor_type> work_{context_.get_executor()};
   AsioLoop loop_{context_};
   StallWatch stalls_{context_};

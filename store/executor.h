@@ -12,7 +12,8 @@ class Executor {
   using Job = std::function<void()>;
   virtual ~Executor() = default;
 
-  /// Adds a job. Thread-safe, and may be called from a job. Ignored after stop().
+  /// Adds a job. Only the event loop may add one for the journal, and any thread for other
+  /// executors. Ignored after stop().
   virtual void post(Job job) = 0;
   /// Runs the job after `delay`. Replaces the previous alarm. When the alarm is due, its job runs
   /// as soon as the current job ends, before all posted jobs. Thread-safe.

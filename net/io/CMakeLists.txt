@@ -4,6 +4,6 @@ ticketd_library(socket_file GROUP net
   LINKS base)
 
 ticketd_library(io GROUP net
-  SOURCES connection.cpp connection_timeouts.cpp listener.cpp ready_set.cpp secure_socket.cpp
-          server.cpp slow_requests.cpp socket.cpp
+  SOURCES connection.cpp connection_timeouts.cpp listener.cpp poller.cpp ready_set.cpp rounds.cpp
+          secure_socket.cpp server.cpp slow_requests.cpp socket.cpp
   LINKS base metrics socket_file tls Asio::Asio)

@@ -1,136 +1,73 @@
 #include "net/io/ready_set.h"
 
-#include <sys/epoll.h>
-#include <unistd.h>
-
-#include <array>
-#include <asio/error.hpp>
-#include <asio/post.hpp>
-#include <cerrno>
-#include <cstring>
-#include <span>
-#include <string>
+#include <algorithm>
 #include <utility>
 
-#include "base/check.h"
+#include "net/io/poller.h"
 
 namespace ticketd::io {
 
-namespace {
-
-constexpr int kSlotBits = 32;
-constexpr std::uint32_t kInputEvents = EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET;
-
-}  // namespace
-
 Result<std::shared_ptr<ReadySet>> ReadySet::open(asio::io_context& loop) {
-  const int epoll = epoll_create1(EPOLL_CLOEXEC);
-  if (epoll < 0) {
-    return Error{std::string("cannot wait for sockets: ") + std::strerror(errno)};
-  }
-  return std::make_shared<ReadySet>(loop, epoll);
+  auto& poller = asio::use_service<Poller>(loop);
+  if (Status opened = poller.open(); !opened) return opened.error();
+  return std::make_shared<ReadySet>(loop, poller);
 }
 
-ReadySet::~ReadySet() {
-  stop();
-  ::close(epoll_);
-}
+ReadySet::ReadySet(asio::io_context& loop, Poller& poller)
+    : loop_(loop), poller_(poller), task_(loop, [this] { notify_members(); }) {}
 
 bool ReadySet::add(int socket, Member& member, Handle& handle) {
-  if (free_.empty()) {
-    free_.push_back(static_cast<std::uint32_t>(slots_.size()));
-    slots_.emplace_back();
-  }
-  const std::uint32_t place = free_.back();
-  handle = std::uint64_t{slots_[place].generation} << kSlotBits | place;
-  epoll_event event{};
-  event.events = kInputEvents | EPOLLOUT;
-  event.data.u64 = handle;
-  if (epoll_ctl(epoll_, EPOLL_CTL_ADD, socket, &event) != 0) {
-    return false;
-  }
-  free_.pop_back();
-  slots_[place].member = &member;
-  return true;
+  return poller_.add(socket, *this, member, handle);
 }
 
 void ReadySet::watch_writable(int socket, Handle handle, bool reports) {
-  epoll_event event{};
-  event.events = reports ? kInputEvents | EPOLLOUT : kInputEvents;
-  event.data.u64 = handle;
-  ENSURE_EQ(epoll_ctl(epoll_, EPOLL_CTL_MOD, socket, &event), 0);
+  poller_.watch_writable(socket, handle, reports);
 }
 
-void ReadySet::set_urgent(Handle handle, bool urgent) {
-  std::erase(urgent_, handle);
-  if (urgent) urgent_.push_back(handle);
-}
+void ReadySet::set_urgent(Handle handle, bool urgent) { poller_.find(handle)->is_urgent = urgent; }
 
 void ReadySet::notify_later(Handle handle) {
-  if (std::exchange(slots_[static_cast<std::uint32_t>(handle)].is_later, true)) return;
-  later_.push_back(handle);
-  if (later_.size() > 1) return;
-  asio::post(loop_, [self = shared_from_this()] {
-    self->notifying_ = self->later_;
-    self->later_.clear();
-    for (const Handle each : self->notifying_) {
-      Member* member = self->find(each);
-      if (member == nullptr) continue;
-      self->slots_[static_cast<std::uint32_t>(each)].is_later = false;
-      member->ready(false, false, false);
-    }
-  });
+  Poller::Slot& slot = *poller_.find(handle);
+  if (!std::exchange(slot.is_queued, true)) (slot.is_urgent ? urgent_ : others_).push_back(handle);
+  if (is_started_) task_.schedule();
 }
 
-void ReadySet::remove(Handle handle) {
-  ENSURE(find(handle) != nullptr);
-  set_urgent(handle, false);
-  Slot& slot = slots_[static_cast<std::uint32_t>(handle)];
-  slot = {.generation = slot.generation + 1};
-  free_.push_back(static_cast<std::uint32_t>(handle));
-}
-
-ReadySet::Member* ReadySet::find(Handle handle) const {
-  const Slot& slot = slots_.at(static_cast<std::uint32_t>(handle));
-  return slot.generation == handle >> kSlotBits ? slot.member : nullptr;
-}
+void ReadySet::remove(Handle handle) { poller_.remove(handle); }
 
 void ReadySet::start() {
-  if (!nested_.is_open()) return;
-  nested_.async_wait(asio::posix::stream_descriptor::wait_read,
-                     [self = shared_from_this()](const asio::error_code& error) {
-                       if (!self->nested_.is_open()) return;  // stop() was called
-                       ENSURE_MSG(!error, error.message());
-                       self->notify_members();
-                       self->start();
-                     });
+  if (std::exchange(is_started_, true)) return;
+  poller_.start();
+  task_.schedule();
 }
 
-void ReadySet::stop() { nested_.release(); }
+void ReadySet::stop() {
+  if (!std::exchange(is_started_, false)) return;
+  poller_.stop();
+  task_.cancel();
+}
 
 void ReadySet::notify_members() {
-  std::array<epoll_event, kEventsAtOnce> events;
-  const int count = epoll_wait(epoll_, events.data(), kEventsAtOnce, 0);
-  ENSURE(count >= 0 || errno == EINTR);
-  const auto batch = std::span(events).first(count < 0 ? 0 : static_cast<std::size_t>(count));
+  const std::shared_ptr<ReadySet> self = shared_from_this();  // a member may release this set
   read_clock();
-  if (batch.size() == kEventsAtOnce) {
-    notifying_ = urgent_;
-    for (const Handle each : notifying_) {
-      if (Member* member = find(each)) member->ready(true, true, false);
-    }
-  }
-  for (const epoll_event& event : batch) {
-    // Skip events of members that an earlier callback has removed, even if the slot was reused.
-    if (Member* member = find(event.data.u64)) {
-      const std::uint32_t seen = event.events;
-      const bool broken = (seen & (EPOLLHUP | EPOLLERR)) != 0;
-      // EPOLLRDHUP only means that the client has stopped sending, so it makes the socket readable
-      // but not writable.
-      const bool ended = broken || (seen & EPOLLRDHUP) != 0;
-      member->ready(ended || (seen & EPOLLIN) != 0, broken || (seen & EPOLLOUT) != 0,
-                    ended || (seen & EPOLLPRI) != 0);
-    }
+  const std::size_t others = std::min(others_.size(), kOthersAtOnce);
+  notify_first(urgent_, urgent_.size());
+  notify_first(others_, others);
+  if (is_started_ && !others_.empty()) task_.schedule();
+}
+
+void ReadySet::notify_first(std::deque<Handle>& queue, std::size_t count) {
+  for (; count > 0; --count) {
+    Poller::Slot* slot = poller_.find(queue.front());
+    queue.pop_front();
+    if (slot == nullptr) continue;
+    slot->is_queued = false;
+    const std::uint32_t seen = std::exchange(slot->events, 0);
+    const bool broken = (seen & (EPOLLHUP | EPOLLERR)) != 0;
+    // EPOLLRDHUP only means that the client has stopped sending, so it makes the socket readable
+    // but not writable.
+    const bool ended = broken || (seen & EPOLLRDHUP) != 0;
+    slot->member->ready(ended || (seen & EPOLLIN) != 0, broken || (seen & EPOLLOUT) != 0,
+                        ended || (seen & EPOLLPRI) != 0);
   }
 }
 

@@ -2,25 +2,25 @@
 #pragma once
 
 #include <asio/io_context.hpp>
-#include <asio/posix/stream_descriptor.hpp>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
-#include <vector>
 
 #include "base/result.h"
+#include "net/io/rounds.h"
 
 namespace ticketd::io {
 
-/// Waits for many sockets with one epoll instance. Asio would make an extra system call per
-/// request, either to register the socket again or for a read that finds nothing. This class
-/// registers each socket once, and reports only changes (edge-triggered). A read that does not fill
-/// the buffer has emptied the socket, so no second read is needed.
+class Poller;
+
+/// Waits for the sockets of one port, through the loop's Poller. Asio would make an extra system
+/// call per request, either to register the socket again or for a read that finds nothing. This
+/// class registers each socket once, and reports only changes (edge-triggered). A read that does not
+/// fill the buffer has emptied the socket, so no second read is needed.
 ///
-/// Each server and the transport have their own set, whose epoll instance is nested in Asio's. So
-/// members never wait behind clients. Asio serves the sets before its timers: after a pause, a
-/// follower reads the leader's heartbeats before it checks its election timeout. Asio does not
-/// promise this order, so tests/net/io/event_order_test.cpp checks it.
+/// Each server and the transport have their own set, with its own queue of ready sockets. So
+/// members never wait behind clients, nor the clients of one port behind those of another.
 ///
 /// Use only on the event loop's thread.
 class ReadySet : public std::enable_shared_from_this<ReadySet> {
@@ -40,9 +40,9 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   using Handle = std::uint64_t;
 
   static Result<std::shared_ptr<ReadySet>> open(asio::io_context& loop);
-  /// Takes ownership of `epoll`. Called only by open().
-  ReadySet(asio::io_context& loop, int epoll) : loop_(loop), epoll_(epoll), nested_(loop, epoll) {}
-  ~ReadySet();
+  /// Called only by open().
+  ReadySet(asio::io_context& loop, Poller& poller);
+  ~ReadySet() { stop(); }
   ReadySet(const ReadySet&) = delete;
   ReadySet& operator=(const ReadySet&) = delete;
 
@@ -53,10 +53,9 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   [[nodiscard]] bool add(int socket, Member& member, Handle& handle);
   /// Turns notifications about a writable socket on or off. They are on after add().
   void watch_writable(int socket, Handle handle, bool reports);
-  /// Keeps a socket from waiting behind thousands of others. Whenever more sockets are ready than
-  /// fit into a batch, all urgent ones are reported as readable and writable, even if they are not.
+  /// Keeps a socket from waiting behind thousands of others.
   void set_urgent(Handle handle, bool urgent);
-  /// Calls Member::ready() with no flag set, after the handlers that are already waiting.
+  /// Calls Member::ready() soon, even if the socket has no event.
   void notify_later(Handle handle);
   /// May be called before or after closing the socket.
   void remove(Handle handle);
@@ -71,30 +70,18 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   void stop();
 
  private:
-  /// Maximum number of events to handle before the loop runs other handlers.
-  static constexpr std::size_t kEventsAtOnce = 128;
-
-  struct Slot {
-    Member* member = nullptr;
-    std::uint32_t generation = 0;
-    /// True from notify_later() until the member is called.
-    bool is_later = false;
-  };
+  /// Maximum number of sockets that are served before other work, apart from urgent ones.
+  static constexpr std::size_t kOthersAtOnce = 128;
 
   void notify_members();
-  Member* find(Handle handle) const;
+  void notify_first(std::deque<Handle>& queue, std::size_t count);
 
   asio::io_context& loop_;
-  const int epoll_;
-  /// Lets Asio wait for epoll_, until stop().
-  asio::posix::stream_descriptor nested_;
-  std::vector<Slot> slots_;
-  std::vector<std::uint32_t> free_;
-  std::vector<Handle> urgent_;
-  /// The members that wait for notify_later().
-  std::vector<Handle> later_;
-  /// A copy of urgent_ or later_ while its members are notified, because they may change the list.
-  std::vector<Handle> notifying_;
+  Poller& poller_;
+  Task task_;
+  bool is_started_ = false;
+  /// The sockets whose members are to be notified, in order. Some may have been removed since.
+  std::deque<Handle> urgent_, others_;
   std::chrono::steady_clock::time_point time_ = std::chrono::steady_clock::now();
 };
 

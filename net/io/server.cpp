@@ -19,7 +19,7 @@ constexpr std::size_t kRefusedAtOnce = 100;
 /// Minimum interval between warnings about TLS, because clients with the wrong settings keep
 /// reconnecting.
 constexpr std::chrono::minutes kBetweenTlsWarnings{1};
-/// A ticket needs several rounds of the event loop, and may wait for three slices in each.
+/// A ticket needs two rounds of the event loop, and may wait for five slices in each.
 constexpr std::chrono::milliseconds kSlice{1};
 constexpr std::chrono::milliseconds kShortestCheck{5};
 constexpr std::chrono::milliseconds kLongestCheck{1000};
@@ -40,6 +40,7 @@ Server::Server(Sockets sockets, const Limits& limits)
       limits_(limits),
       listener_(std::move(sockets.listener)),
       ready_set_(std::move(sockets.ready_set)),
+      resume_task_(loop_, [this] { resume(); }),
       check_timer_(loop_),
       close_timer_(loop_) {}
 
@@ -145,13 +146,11 @@ std::size_t Server::connections(Transport transport) const {
                     [&](const auto& each) { return each->transport() == transport; }));
 }
 
-/// Resumes connections after the current handler, so that responses from the same batch are written
+/// Resumes connections after the current task, so that responses from the same batch are written
 /// together.
 void Server::resume_later(std::shared_ptr<Connection> connection) {
   to_resume_.push_back(std::move(connection));
-  if (to_resume_.size() == 1) {
-    asio::post(loop_, lifetime_.guard([this] { resume(); }));
-  }
+  resume_task_.schedule();
 }
 
 bool Server::is_slice_over() const {

@@ -21,6 +21,7 @@
 #include "net/io/limits.h"
 #include "net/io/listener.h"
 #include "net/io/protocol.h"
+#include "net/io/rounds.h"
 
 namespace ticketd::io {
 
@@ -164,6 +165,7 @@ class Server : public Connection::Owner {
   Refusals refusals_;
   std::vector<std::shared_ptr<Connection>> to_resume_;
   std::vector<std::shared_ptr<Connection>> resuming_;
+  Task resume_task_;
   /// Connections whose slice was over before they were resumed. Unless this is empty, a call of
   /// resume_postponed() is scheduled.
   std::deque<std::shared_ptr<Connection>> postponed_;

@@ -214,7 +214,9 @@ Status MemberDisk::repair() {
 Status MemberDisk::open_database(store::DirectoryLock lock) {
   // Publish the address, so that commands such as `ticketd status` can find this node.
   if (auto told = lock.announce(local_); !told) return told;
-  const auto post = [this](std::function<void()> job) { asio::post(loop_, std::move(job)); };
+  const auto post = [this](std::function<void()> job) {
+    LoopWriter::post_to(loop_, std::move(job));
+  };
   // With durability "high", flush on the event loop. With lower durability, flushes are rare and
   // large, so they run on a separate thread.
   store::LmdbDisk::MakeWriter make_writer;

@@ -22,7 +22,7 @@ constexpr microseconds kEver = std::chrono::hours(1);
 constexpr microseconds kNever{-1};
 
 struct Fixture {
-  asio::io_context loop{1};
+  asio::io_context loop{LoopWriter::kThreads};
   std::vector<std::string> done;
   std::vector<std::thread::id> threads;
 
@@ -41,16 +41,20 @@ struct Fixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Fixture, "jobs for a fast disk run on the loop, after its other pending work") {
+TEST_CASE_FIXTURE(Fixture, "jobs for a fast disk run and report in their round, after its tasks") {
   LoopWriter writer(loop, {.timeout = kEver, .quick = kEver});
-  asio::post(loop, [&] {
-    writer.post(note("first save"));
+  io::Task send(loop, note("message"));
+  const auto event = [&] {
+    writer.post([&] {
+      LoopWriter::post_to(loop, note("saved"));
+      note("first save")();
+    });
     writer.post(note("second save"));
-    asio::post(loop, note("message"));
-  });
-  asio::post(loop, note("request"));
-  loop.run();
-  CHECK(done == std::vector<std::string>{"request", "message", "first save", "second save"});
+    send.schedule();
+  };
+  asio::post(loop, [&] { io::Rounds::of(loop).run(event); });
+  loop.run_one();
+  CHECK(done == std::vector<std::string>{"message", "first save", "saved", "second save"});
   CHECK(threads == std::vector(4, std::this_thread::get_id()));
 }
 
@@ -65,7 +69,7 @@ TEST_CASE_FIXTURE(Fixture, "while a job hangs, another thread runs the loop") {
       post_event([&] { asio::post(loop, [&] { disk.set_value(); }); });
       disk.get_future().wait();
       note("saved")();
-      asio::post(loop, [&] {
+      LoopWriter::post_to(loop, [&] {
         note("after")();
         work.reset();
       });
@@ -76,6 +80,29 @@ TEST_CASE_FIXTURE(Fixture, "while a job hangs, another thread runs the loop") {
   CHECK(threads[0] != own);
   CHECK(threads[1] == own);
   CHECK(threads[2] == own);
+}
+
+TEST_CASE_FIXTURE(Fixture, "while a job hangs, the other work of its round goes on") {
+  LoopWriter writer(loop, {.timeout = microseconds(1), .quick = kEver});
+  auto work = asio::make_work_guard(loop);
+  std::promise<void> disk;
+  int steps = 0;
+  io::Task long_work(loop, [&] { ++steps < 10 ? long_work.schedule() : disk.set_value(); });
+  const auto event = [&] {
+    writer.post([&] {
+      LoopWriter::post_to(loop, [&] {
+        note("saved")();
+        work.reset();
+      });
+      disk.get_future().wait();
+    });
+    asio::post(loop, note("posted"));
+    long_work.schedule();
+  };
+  asio::post(loop, [&] { io::Rounds::of(loop).run(event); });
+  loop.run();
+  CHECK(done == std::vector<std::string>{"posted", "saved"});
+  CHECK(threads[1] == std::this_thread::get_id());
 }
 
 TEST_CASE_FIXTURE(Fixture, "a hanging job is noticed after any number of fast ones") {

@@ -35,6 +35,7 @@ class Source final : public ReadySet::Member {
   }
 
   void signal() const { CHECK(eventfd_write(descriptor_, 1) == 0); }
+  void notify_later() const { set_.notify_later(handle_); }
   void make_urgent() { set_.set_urgent(handle_, true); }
 
  private:
@@ -103,6 +104,51 @@ TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer after a pause in a
   pause.signal();
   run_until_there_are(2);
   CHECK(events == std::vector<std::string>{"socket", "timer"});
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer, even if its set has postponed work") {
+  const Source heartbeat(*set, note("socket"));
+  loop.poll();
+  asio::post(loop, [&] {
+    asio::post(loop, [&] { heartbeat.notify_later(); });
+    start_timer();
+    std::this_thread::sleep_until(timer.expiry());
+    heartbeat.signal();
+  });
+  run_until_there_are(2);
+  CHECK(events == std::vector<std::string>{"socket", "timer"});
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "one handler serves the sockets of all sets, and then their tasks") {
+  const std::shared_ptr<ReadySet> other_set = *ReadySet::open(loop);
+  other_set->start();
+  Task turn(loop, note("turn"));
+  const auto note_and_schedule = [&] {
+    events.emplace_back("socket");
+    turn.schedule();
+  };
+  const Source client(*set, note_and_schedule), member(*other_set, note_and_schedule);
+  for (int i = 0; i < 3; ++i) {
+    loop.poll();
+    client.signal();
+    member.signal();
+    loop.run_one();
+    CHECK(std::exchange(events, {}) == std::vector<std::string>{"socket", "socket", "turn"});
+    CHECK(loop.poll() == 0);
+  }
+}
+
+TEST_CASE_FIXTURE(RunningLoop, "the sockets of one set do not wait behind a crowd in another") {
+  const std::shared_ptr<ReadySet> other_set = *ReadySet::open(loop);
+  other_set->start();
+  std::list<Source> crowd;
+  for (int i = 0; i < 500; ++i) crowd.emplace_back(*set, note("crowd"));
+  const Source client(*other_set, note("client"));
+  loop.poll();
+  for (const Source& each : crowd) each.signal();
+  client.signal();
+  run_until_there_are(crowd.size() + 1);
+  CHECK(position_of("client") <= 128);
 }
 
 TEST_CASE_FIXTURE(RunningLoop, "urgent sockets and timers do not wait behind a crowd") {
