@@ -14,10 +14,14 @@ TICK_US = 1_000_000 / os.sysconf("SC_CLK_TCK")
 SAMPLE_S = 0.02
 
 
-def cpu_us(pid: int) -> float:
+def user_and_kernel_us(pid: int) -> tuple[float, float]:
     """Processor time of all threads so far. The resolution is a clock tick, some milliseconds."""
     fields = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) * TICK_US
+    return int(fields[11]) * TICK_US, int(fields[12]) * TICK_US
+
+
+def cpu_us(pid: int) -> float:
+    return sum(user_and_kernel_us(pid))
 
 
 def exact_cpu_us(pid: int) -> float:

@@ -215,6 +215,11 @@ Ready Node::take_ready() {
 void Node::record_decisions(bool records) { state_->records = records; }
 
 MemberId Node::self() const { return state_->self(); }
+
+Standing Node::standing() const {
+  return {role(), current_term(), leader(), configuration().index, committed_configuration().index};
+}
+
 Role Node::role() const { return state_->role; }
 Term Node::current_term() const { return state_->current_term(); }
 std::optional<MemberId> Node::leader() const { return state_->leader; }

@@ -70,6 +70,17 @@ struct FollowerStatus {
   std::optional<Micros> last_heard;
 };
 
+/// Who leads, and who the members are. This changes rarely, and never by an ordinary entry.
+struct Standing {
+  Role role = Role::kFollower;
+  Term term;
+  std::optional<MemberId> leader;
+  /// The indexes of Node::configuration() and Node::committed_configuration().
+  Index configuration, committed_configuration;
+
+  bool operator==(const Standing&) const = default;
+};
+
 /// The Raft state machine of one cluster member: elections, log replication, membership changes,
 /// leadership transfer, linearizable reads and snapshots.
 ///
@@ -204,6 +215,7 @@ class Node {
 
   // --- Views (references are valid until the next non-const call) --------------------------------
   MemberId self() const;
+  Standing standing() const;
   Role role() const;
   Term current_term() const;
   /// The leader of current_term(), if known.

@@ -1,7 +1,7 @@
 # One member of a cluster over its disk, transport and loop. The simulator links this much of a node.
 ticketd_library(replica
-  SOURCES applier.cpp backups.cpp decisions.cpp leader_calls.cpp local_member.cpp replica.cpp
-          replica_host.cpp services.cpp verifier.cpp waits.cpp
+  SOURCES agenda.cpp applier.cpp backups.cpp decisions.cpp leader_calls.cpp local_member.cpp
+          replica.cpp replica_host.cpp replica_watch.cpp services.cpp verifier.cpp waits.cpp
           health/clocks.cpp health/disk_watch.cpp health/link_trial.cpp health/links.cpp
           health/health.cpp health/ranking.cpp health/space.cpp
           members/fence.cpp members/fence_text.cpp members/format_upgrades.cpp members/founding.cpp

@@ -64,7 +64,7 @@ void LeaderCalls::find(std::function<void(services::Leader)> done) {
   const raft::Time hope_ends = election_expected_since() + context_.node.election_timeout();
   const raft::Time deadline = context_.now() + context_.options.request_timeout / 2;
   searches_.push_back({std::move(done), std::min(hope_ends, deadline)});
-  context_.host.wake();
+  context_.wake();
 }
 
 /// Returns the time at which this member began to expect an election, or the current time if it
@@ -275,7 +275,7 @@ void LeaderCalls::attempted(const std::shared_ptr<PendingCall>& pending, net::Re
   }
   if (retries_.empty()) next_attempt_ = now + kBetweenAttempts;
   retries_.push_back(pending);
-  context_.host.wake();
+  context_.wake();
 }
 
 void LeaderCalls::try_again() {

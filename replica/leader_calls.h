@@ -50,8 +50,10 @@ class LeaderCalls {
   // --- Notifications from the replica ------------------------------------------------------------
   /// Call this when the leader, the term or this member's role has changed. Repeats waiting calls.
   void leader_changed();
-  /// Answers pending calls of find() if a leader is known. Call this after each turn.
+  /// Answers pending calls of find() if a leader is known. Call this after each turn while
+  /// is_searching().
   void answer_searches();
+  bool is_searching() const { return !searches_.empty(); }
   /// Checks whether a majority of the voters is running. Call this a few times a second.
   void watch_majority();
   void expire(raft::Time now);

@@ -14,8 +14,6 @@ namespace {
 
 /// During shutdown, a leader hands over leadership and then answers other members for this long.
 constexpr raft::Micros kAskedAfterwards = 100'000;
-/// If a service's deadline is still in the past after tick(), its next tick comes after this delay.
-constexpr raft::Micros kTickAgain = 1'000;
 
 /// Logs that a snapshot is being sent. `first` is its first chunk.
 void log_sending(raft::MemberId to, const raft::SnapshotChunk& first) {
@@ -44,12 +42,14 @@ Replica::Replica(ReplicaOptions options, Services& services, const store::Opened
                disk,
                transport,
                [this](End why, const std::string& message) { end(why, message); },
+               [this] { wake_watchers(); },
                node_.leader_heard_at(),
                lifetime_},
+      agenda_(services_.all, loop),
       applier_(machines_, disk, loop, opened.applied, options_.applied_bytes_per_turn, *this),
       peers_(context_),
       reads_(node_),
-      waits_(*this),
+      waits_(context_),
       leader_calls_(context_, peers_,
                     [this](const net::Call& call, net::Responder respond) {
                       serve(call, std::move(respond));
@@ -69,57 +69,64 @@ template <class Handle>
 auto Replica::then_wake(Handle handle) {
   return lifetime_.guard([this, handle](auto&&... result) {
     handle(std::forward<decltype(result)>(result)...);
-    wake();
+    schedule_turn();
   });
 }
 
 void Replica::start() {
   context_.disk.on_compacted(then_wake([this](raft::Index index) { node_.compacted(index); }));
+  context_.disk.on_checkpoint(lifetime_.guard([this] { health_.disk().follow_checkpoints(); }));
   context_.loop.on_alarm(lifetime_.guard([this] { on_alarm(); }));
   context_.loop.on_turn(lifetime_.guard([this] { turn(); }));
   peers_.introduce();
-  wake();
+  schedule_turn();
 }
 
 // --- One turn ------------------------------------------------------------------------------------
 
-void Replica::wake() {
-  if (!lifetime_.has_ended() && !std::exchange(turn_scheduled_, true)) context_.loop.defer_turn();
+void Replica::schedule_turn() {
+  if (!lifetime_.has_ended() && !std::exchange(is_turn_scheduled_, true)) context_.loop.defer_turn();
 }
 
 void Replica::turn() {
-  turn_scheduled_ = false;
-  node_.record_decisions(logger::is_debugging());
+  is_turn_scheduled_ = false;
+  // After a pause, sockets come before timers, and the watchers' findings are old.
+  if (node_.standing() != standing_ || now() >= watch_at_) is_steady_ = false;
   callbacks_.send_batched();
   for (bool more = true; more && !context_.has_ended();) {
-    lead();
+    run_services();
     node_.take_ready(ready_);
     if (ready_.empty()) break;
     more = !ready_.nothing_but_messages();  // sending messages creates no new work for this turn
     carry_out(ready_);
     node_.recycle(ready_);
   }
-  if (!context_.has_ended() && next_save_) begin_save();
-  if (!context_.has_ended()) follow_changes();
-  if (!context_.has_ended()) waits_.attempt_all();
-  if (!context_.has_ended()) membership_.follow();
-  arm();
+  if (context_.has_ended()) {
+    agenda_.run(/*may_propose=*/false, position().index);  // requests still time out
+  } else if (next_save_) {
+    begin_save();
+  }
+  if (!is_steady_) watch();
+  context_.loop.set_alarm(std::min({node_.next_deadline(), agenda_.next_deadline(), watch_at_,
+                                    reads_.next_deadline().value_or(watch_at_)}));
 }
 
-/// Lets the services propose entries, and begins reads, if raft::Node is ready for them.
-void Replica::lead() {
-  if (peers_.fence().advance()) {
-    peers_.introduce();
-    report_.send();
-  }
-  const bool ready =
-      node_.ready_to_serve() && !upgrades_.leave_unwritten_format() && clocks().is_settled();
-  const bool waits = health_.disk().is_saving() || peers_.fence().delays_requests();
-  for (services::Service* service : services_.all) {
-    // While a save is running, queue the requests, so that the next entry contains all of them.
-    ready && !waits ? service->propose() : service->hold_back();
-  }
-  if (ready && reads_.has_new_callers()) reads_.begin(now());
+void Replica::run_services() {
+  const Allowed allowed = is_steady_ ? allowed_while_steady() : look_for_obstacles();
+  // While a save is running, requests queue up, so that the next entry contains all of them.
+  const bool may_propose = allowed == Allowed::kEntries && !health_.disk().is_saving();
+  is_running_services_ = true;
+  agenda_.run(may_propose, position().index);
+  is_running_services_ = false;
+  if (allowed >= Allowed::kReads && reads_.has_new_callers()) reads_.begin(now());
+}
+
+void Replica::on_alarm() {
+  const raft::Time now = context_.now();
+  if (now >= std::min(watch_at_, node_.next_deadline())) tick(now);
+  agenda_.expire(now);
+  reads_.expire(now);
+  schedule_turn();
 }
 
 void Replica::carry_out(raft::Ready& ready) {
@@ -162,7 +169,7 @@ void Replica::on_saved(raft::SaveId id, raft::Index last_index) {
   health_.disk().end_save(now);
   entry_latency_.saved(last_index, now);
   node_.saved(now, id);
-  wake();
+  schedule_turn();
   applier_.end_save();
 }
 
@@ -216,7 +223,7 @@ void Replica::on_installed(raft::SnapshotId snapshot_id, const Result<store::App
   }
   applier_.installed(*state);
   peers_.fence().read_decisions();
-  for (services::Service* service : services_.all) service->replaced(snapshot_id.index);
+  tell_services([&](services::Service& service) { service.replaced(snapshot_id.index); });
   node_.installed(now(), snapshot_id, state->configuration);
   on_settled();
 }
@@ -224,142 +231,20 @@ void Replica::on_installed(raft::SnapshotId snapshot_id, const Result<store::App
 void Replica::on_applied(const raft::Entry& entry, const services::Command* command) {
   const services::LogPosition log_position{entry.index, entry.term};
   verifier_.applied(position());
-  if (command != nullptr && entry.payload.view().front() == fence::kServiceNumber) {
-    peers_.fence().read_decisions();
-  }
   ++counters_.entries_applied;
+  // An entry of an earlier leader may move time_us() forward, and with it the services' deadlines.
+  if (entry.term != term() && leads()) agenda_.wake_all();
+  if (command == nullptr) return;
+  const auto number = static_cast<std::uint8_t>(entry.payload.view().front());
+  if (number == fence::kServiceNumber) return peers_.fence().read_decisions();
   answering_ = entry_latency_.applied(log_position, now());
-  for (services::Service* service : services_.all) {
-    const bool own = command != nullptr &&
-                     services::StateMachines::owns(service->machine(), entry.payload.view());
-    service->applied(log_position, own ? command : nullptr);
-  }
+  agenda_.wake(number)->applied(log_position, *command);
   answering_.reset();
 }
 
 void Replica::on_settled() {
   reads_.serve(position().index);
-  for (services::Service* service : services_.all) service->settled();
-}
-
-// --- Reactions to what a turn has changed --------------------------------------------------------
-
-void Replica::follow_changes() {
-  health_.disk().follow_checkpoints();
-  if (peers_.fence().stop() != stop_) follow_fence();
-  const std::pair configurations(node_.configuration().index,
-                                 node_.committed_configuration().index);
-  if (std::exchange(configurations_, configurations) != configurations) {
-    peers_.configured();
-    callbacks_.configured();
-    report_.send();  // a new member needs our clock
-  }
-  if (node_.role() != role_ || node_.current_term() != role_term_ || node_.leader() != leader_) {
-    count_term();
-    role_ = node_.role();
-    role_term_ = node_.current_term();
-    leader_ = node_.leader();
-    if (leads()) time_us();  // start the clock now, because the first command may come much later
-    if (leader_) {
-      for (services::Service* service : services_.all) service->leader_changed();
-    }
-    health_.leader_changed();
-    leader_calls_.leader_changed();
-    log_role();
-    if (role_ != raft::Role::kLeader) {
-      for (services::Service* service : services_.all) service->not_leading();
-    }
-  }
-  if (role_ != raft::Role::kLeader) reads_.not_leading();
-  leader_calls_.answer_searches();
-}
-
-void Replica::follow_fence() {
-  stop_ = peers_.fence().stop();
-  for (services::Service* service : services_.all) {
-    const std::string why = why_closed_for(service->machine().number());
-    if (!why.empty()) service->fenced(why);
-  }
-}
-
-void Replica::log_role() const {
-  std::vector<LogEvent::Field> fields{{"term", role_term_.value}};
-  if (leader_) fields.push_back({"leader", leader_->node.value});
-  const std::string_view name = leads()   ? "election_won"
-                                : leader_ ? "leader_elected"
-                                          : "leader_missing";
-  const LogEvent event(name, std::move(fields));
-  logger::info("{} in term {}, leader {}", to_string(role_), role_term_.value,
-               leader_ ? std::to_string(leader_->node.value) : "unknown");
-}
-
-/// Call this before role_term_ is updated.
-void Replica::count_term() {
-  const raft::Role role = node_.role();
-  const raft::Term term = node_.current_term();
-  const bool stood = role == raft::Role::kCandidate || role == raft::Role::kLeader;
-  if (stood && term != role_term_) ++counters_.candidacies;
-  if (node_.leader() && term != led_term_) {
-    led_term_ = term;
-    ++counters_.leaders;
-  }
-  if (role != raft::Role::kLeader) round_trips_.forget_sent();
-}
-
-// --- Time ----------------------------------------------------------------------------------------
-
-void Replica::on_alarm() {
-  const raft::Time now = context_.now();
-  health_.expire(now);  // first, so that a node with a hung disk does not campaign
-  // A save that may never end must not keep a committed entry from being applied.
-  if (health_.disk().hangs() || context_.disk.space().low) applier_.end_save();
-  const bool led = leads();
-  if (node_.next_deadline() <= now) node_.tick(now);
-  if (led && !leads() && node_.left_for_disk() && !health_.disk().hangs()) {
-    const LogEvent event("disk_silent");
-    logger::warn(
-        "a disk write has taken longer than --election-timeout, alone or with the slow ones before "
-        "it, and another voter is much faster; giving up leadership");
-  }
-  ticked_at_ = now;
-  for (services::Service* service : services_.all) service->tick(now);
-  reads_.expire(now);
-  leader_calls_.expire(now);
-  waits_.expire(now);
-  if (next_report_ <= now) report_to_members();
-  report_.expire(now);
-  verifier_.expire(now);
-  wake();
-}
-
-void Replica::report_to_members() {
-  health_.measure(next_report_);
-  // Keep the beat. A timer that is set after each pause would miss pauses with the same period.
-  const raft::Micros interval = peers_.report_interval();
-  next_report_ = next_report_ + ((now() - next_report_) / interval + 1) * interval;
-  peers_.fence().tick();
-  peers_.introduce();
-  report_.send();
-  verifier_.compare_digests();
-  leader_calls_.watch_majority();
-  upgrades_.follow();
-  peers_.probe_all();
-}
-
-void Replica::arm() {
-  if (lifetime_.has_ended()) return;
-  raft::Time when = std::min({node_.next_deadline(), next_report_, report_.next_deadline()});
-  for (const services::Service* service : services_.all) {
-    const auto deadline = service->next_deadline();
-    if (!deadline) continue;
-    when = std::min(when, *deadline > ticked_at_ ? *deadline : ticked_at_ + kTickAgain);
-  }
-  when = std::min(when, health_.next_deadline().value_or(when));
-  when = std::min(when, leader_calls_.next_deadline().value_or(when));
-  when = std::min(when, reads_.next_deadline().value_or(when));
-  when = std::min(when, waits_.next_deadline().value_or(when));
-  when = std::min(when, verifier_.next_deadline().value_or(when));
-  context_.loop.set_alarm(when);
+  agenda_.run(/*may_propose=*/false, position().index);
 }
 
 // --- Ending --------------------------------------------------------------------------------------
@@ -368,13 +253,12 @@ void Replica::end(End why, const std::string& message) {
   if (context_.has_ended()) return;
   life_ = services::Life::kEnded;
   applier_.stop();
-  for (services::Service* service : services_.all) service->hold_back();
   if (callbacks_.ended) callbacks_.ended(why, message);
 }
 
 void Replica::shut_down(std::function<void()> done) {
   life_ = std::max(life_, services::Life::kStopping);
-  for (services::Service* service : services_.all) service->stop();
+  tell_services([](services::Service& service) { service.stop(); });
   if (context_.has_ended()) return context_.loop.defer(std::move(done));
   node_.stop_campaigning();
   report_.send();  // the leader may be stopping too, and must choose another successor
@@ -383,7 +267,7 @@ void Replica::shut_down(std::function<void()> done) {
   const auto hand_over = [this]() -> std::optional<raft::Time> {
     if (!leads() || !node_.transfer_leadership(now(), std::nullopt)) return std::nullopt;
     logger::info("transferring leadership");
-    wake();
+    schedule_turn();
     return now() + kAskedAfterwards;
   };
   raft::Micros farthest = 0;

@@ -15,6 +15,7 @@
 #include "base/lifetime.h"
 #include "net/transport.h"
 #include "raft/node.h"
+#include "replica/agenda.h"
 #include "replica/applier.h"
 #include "replica/context.h"
 #include "replica/health/health.h"
@@ -46,13 +47,14 @@ struct ReplicaCounters {
 /// One running member of the cluster. Connects the Raft core (raft::Node) to a disk, a transport,
 /// and the services that share its log (tickets, tree).
 ///
-/// Work is done in turns of the event loop. In each turn, the services propose entries, and the
-/// Node hands its pending work to the disk, the transport and the Applier. Whenever one of these
-/// finishes a job, another turn is scheduled.
+/// Work is done in turns of the event loop. In each turn, the services that have work run (Agenda),
+/// and the Node hands its pending work to the disk, the transport and the Applier. Whenever one of
+/// these finishes a job, another turn is scheduled.
 ///
-/// Peers keeps track of the other members, Membership changes the cluster, FormatUpgrades activates
-/// log formats, LeaderCalls sends requests to the leader, Report gathers the status, Verifier looks
-/// for damage, and Health for other trouble.
+/// The other parts are the *watchers*. Peers keeps track of the other members, Membership changes
+/// the cluster, FormatUpgrades activates log formats, LeaderCalls sends requests to the leader,
+/// Report gathers the status, Verifier looks for damage, and Health for other trouble. While the
+/// cluster is *steady*, they run only on their timer, and when Context::wake announces news.
 ///
 /// Owned by LocalMember. Call start(), shut_down() and close() in this order. After close(), the
 /// replica makes no more calls and ignores late completions. Everything passed to the constructor
@@ -76,6 +78,8 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   /// Answers each pending request with an error, which says whether the request was not carried out
   /// or has an unknown outcome.
   void close();
+  /// See ReplicaCallbacks::send_batched.
+  void schedule_turn();
 
   // --- services::Host (replica_host.cpp) ---------------------------------------------------------
   raft::Time now() override { return context_.now(); }
@@ -96,7 +100,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void find_leader(std::function<void(services::Leader)> done) override {
     leader_calls_.find(std::move(done));
   }
-  void wake() override;
+  void wake(std::uint8_t service) override;
   std::uint64_t time_us() override;
   Result<services::LogPosition> propose(std::string command) override;
   void announce(raft::Index index) override;
@@ -158,13 +162,24 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   /// Aborts if an invariant is broken, for instance the limit of a queue. Slow, so only tests call
   /// it.
   void check_invariants() const;
+  /// For tests, after a turn: aborts if a service or a watcher has work, although it will not run.
+  void check_skipped_work();
   bool holds_nothing() const;
 
  private:
+  /// What the services may begin.
+  enum class Allowed { kNothing, kReads, kEntries };
+
   // The steps of one turn of the event loop
   void turn();
-  void lead();
+  void run_services();
   void carry_out(raft::Ready& ready);
+  void on_alarm();
+  template <class Tell>
+  void tell_services(const Tell& tell) {
+    schedule_turn();
+    agenda_.tell_all(tell);
+  }
 
   // The work that a raft::Ready gives to the disk
   template <class Handle>
@@ -177,22 +192,28 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   void install(raft::SnapshotId id);
   void on_installed(raft::SnapshotId snapshot_id, const Result<store::AppliedState>& state);
 
-  // Functions that run after a turn, and react to the changes that it made
+  // The watchers (replica_watch.cpp)
+  void wake_watchers();
+  Allowed look_for_obstacles();
+  Allowed allowed_while_steady() const {
+    return node_.ready_to_serve() ? Allowed::kEntries : Allowed::kNothing;
+  }
+  void watch();
   void follow_changes();
+  bool can_watchers_rest() const;
   void follow_fence();
-  void count_term();
+  void follow_leader(raft::Term term_before);
   void log_role() const;
-
-  // Timers and periodic work
-  void on_alarm();
+  raft::Time watchers_deadline() const;
+  void tick(raft::Time now);
   void report_to_members();
-  void arm();
+
   void end(End why, const std::string& message);
 
   // Implementation of Applier::Owner
   void on_applied(const raft::Entry& entry, const services::Command* command) override;
   void on_settled() override;
-  void on_resumed() override { wake(); }
+  void on_resumed() override { schedule_turn(); }
   void on_failed(const std::string& message) override { end(End::kOutdated, message); }
 
   // Requests on the peer port (replica_host.cpp)
@@ -209,6 +230,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Node node_;
   Lifetime lifetime_;
   const Context context_;
+  Agenda agenda_;
   Applier applier_;
   Peers peers_;
   Reads reads_;
@@ -224,7 +246,9 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Ready ready_;
   /// A save that the disk has not got yet.
   std::optional<raft::Save> next_save_;
-  bool turn_scheduled_ = false;
+  bool is_turn_scheduled_ = false;
+  /// True while run_services() runs them.
+  bool is_running_services_ = false;
   services::Life life_ = services::Life::kServing;
 
   /// The term in which this member began to lead, and the local and replicated time at that moment.
@@ -233,15 +257,13 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   raft::Time lead_began_;
   std::uint64_t lead_time_us_ = 0;
 
+  /// While this is true, turns skip the watchers, and rely on what they last found.
+  bool is_steady_ = false;
   // The values that follow_changes() saw when it last ran.
-  std::pair<raft::Index, raft::Index> configurations_;
-  raft::Role role_ = raft::Role::kFollower;
-  raft::Term role_term_;
-  std::optional<raft::MemberId> leader_;
+  raft::Standing standing_;
   fence::Stop stop_ = fence::Stop::kNothing;
-
-  /// Time of the last tick of the services.
-  raft::Time ticked_at_;
+  /// The watchers' deadline.
+  raft::Time watch_at_;
   raft::Time next_report_;
 
   ReplicaCounters counters_;

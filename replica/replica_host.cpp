@@ -109,14 +109,22 @@ std::string Replica::why_closed_for(std::uint8_t service) const {
   return is_stopped ? peers_.fence().why_fenced() : why_closed();
 }
 
+void Replica::wake(std::uint8_t service) {
+  ENSURE(agenda_.wake(service) != nullptr);
+  schedule_turn();
+}
+
 Result<services::LogPosition> Replica::propose(std::string command) {
   const auto service = static_cast<std::uint8_t>(command.front());
-  if (std::string closed = why_closed_for(service); !closed.empty())
-    return Error{std::move(closed)};
-  if (std::string old = upgrades_.why_unwritable(); !old.empty()) return Error{std::move(old)};
+  const auto refused = [this, service](std::string why) {
+    agenda_.hold_back(service);
+    return Error{std::move(why)};
+  };
+  if (std::string closed = why_closed_for(service); !closed.empty()) return refused(closed);
+  if (std::string old = upgrades_.why_unwritable(); !old.empty()) return refused(old);
   const raft::Time now = context_.now();
   const auto proposed = node_.propose(now, std::move(command));
-  if (!proposed) return Error{to_string(proposed.error())};
+  if (!proposed) return refused(to_string(proposed.error()));
   const services::LogPosition log_position{proposed->index, proposed->term};
   entry_latency_.proposed(log_position, now);
   return log_position;
@@ -124,13 +132,13 @@ Result<services::LogPosition> Replica::propose(std::string command) {
 
 void Replica::announce(raft::Index index) {
   node_.announce(index);
-  wake();
+  schedule_turn();
 }
 
 void Replica::confirm_read(std::function<void(bool confirmed)> done) {
   if (!leads() || context_.has_ended()) return done(false);
   reads_.add(context_.now() + timeout(), std::move(done));
-  wake();
+  if (!is_running_services_) schedule_turn();  // otherwise the read begins in this turn
 }
 
 void Replica::cache(std::vector<std::string> keys, std::function<void()> done) {
@@ -216,7 +224,7 @@ void Replica::on_message(raft::Envelope envelope) {
   const raft::Time now = context_.now();
   round_trips_.heard(envelope, now);
   node_.step(now, envelope);
-  wake();
+  schedule_turn();
 }
 
 void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
@@ -226,7 +234,7 @@ void Replica::on_status(raft::MemberId from, const net::MemberStatus& status) {
   health_.reported(from, status);
   leader_calls_.watch_majority();
   verifier_.compare_digests();
-  wake();
+  wake_watchers();
 }
 
 void Replica::on_receiving(raft::MemberId peer, std::size_t bytes) {
@@ -234,32 +242,32 @@ void Replica::on_receiving(raft::MemberId peer, std::size_t bytes) {
   peers_.receiving(peer);
   health_.links().receiving(peer, bytes);
   node_.receiving(now(), peer);
-  wake();
+  schedule_turn();
 }
 
 void Replica::on_refused(raft::MemberId peer, const net::Refused& refused) {
   if (context_.has_ended()) return;
   peers_.refused(peer, refused);
-  wake();
+  wake_watchers();
 }
 
 void Replica::on_unreachable(raft::MemberId peer) {
   if (context_.has_ended()) return;
   peers_.unreachable(peer);
   node_.unreachable(now(), peer);
-  wake();
+  wake_watchers();
 }
 
 void Replica::on_answers_lost(raft::MemberId peer) {
   if (context_.has_ended()) return;
   node_.unreachable(now(), peer);
-  wake();
+  wake_watchers();
 }
 
 void Replica::on_suspected(raft::MemberId peer) {
   if (context_.has_ended()) return;
   node_.suspect(now(), peer);
-  wake();
+  wake_watchers();
 }
 
 void Replica::on_disconnected(raft::MemberId peer) {
@@ -267,7 +275,7 @@ void Replica::on_disconnected(raft::MemberId peer) {
   const LogEvent event("member_lost", {{"peer", peer.node.value}});
   logger::info("lost all connections to member {}", peer.node.value);
   node_.disconnected(now(), peer);
-  wake();
+  wake_watchers();
 }
 
 // --- Requests ------------------------------------------------------------------------------------
@@ -275,7 +283,7 @@ void Replica::on_disconnected(raft::MemberId peer) {
 void Replica::on_request(net::Call call, net::Responder respond) {
   if (context_.has_ended()) return respond(error(Reason::kNoLeader, "this node is shutting down"));
   serve(call, std::move(respond));
-  wake();
+  schedule_turn();
 }
 
 void Replica::serve(const net::Call& call, net::Responder respond) {

@@ -134,13 +134,13 @@ void Verifier::finish() {
   if (context_.options.verify_interval > 0) due_ = now + context_.options.verify_interval;
   if (std::exchange(repeats_, false)) due_ = now;
   context_.callbacks.verified();
-  context_.host.wake();
+  context_.wake();
 }
 
 void Verifier::pause() {
   const raft::Time now = context_.now();
   due_ = now + std::clamp(kPausePerStep * (now - step_began_), kPauseMin, kPauseMax);
-  context_.host.wake();
+  context_.wake();
 }
 
 }  // namespace ticketd::replica

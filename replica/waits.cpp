@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/text/format.h"
-#include "replica/context.h"
 
 namespace ticketd::replica {
 
@@ -20,8 +19,8 @@ bool Waits::refuse(const net::Responder& respond) const {
 
 void Waits::add(std::function<bool()> attempt, raft::Micros timeout, std::function<void()> expired,
                 For what) {
-  waits_.push_back({std::move(attempt), host_.now() + timeout, std::move(expired), what});
-  host_.wake();
+  waits_.push_back({std::move(attempt), context_.now() + timeout, std::move(expired), what});
+  context_.wake();
 }
 
 void Waits::confirm(raft::Index index, std::function<bool()> is_so, std::string done,
@@ -29,7 +28,7 @@ void Waits::confirm(raft::Index index, std::function<bool()> is_so, std::string 
   const std::string lost = formatted("leadership was lost before {} was confirmed", what);
   add(
       [this, index, is_so = std::move(is_so), done = std::move(done), lost, respond] {
-        if (host_.state().position().index < index) return false;
+        if (context_.host.state().position().index < index) return false;
         is_so() ? respond(net::DoneReply{done}) : respond(error(Reason::kNoLeader, lost));
         return true;
       },
@@ -90,7 +89,7 @@ void Waits::close() {
 
 void Waits::check_invariants() const {
   // The replica's shutdown adds one more wait, which is accepted even if kMax has been reached.
-  ENSURE_LE(waits_.size(), kMax + (host_.life() >= services::Life::kStopping ? 1 : 0));
+  ENSURE_LE(waits_.size(), kMax + (context_.host.life() >= services::Life::kStopping ? 1 : 0));
 }
 
 }  // namespace ticketd::replica

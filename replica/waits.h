@@ -8,7 +8,7 @@
 #include <string>
 
 #include "net/transport.h"
-#include "services/service.h"
+#include "replica/context.h"
 
 namespace ticketd::replica {
 
@@ -24,7 +24,7 @@ class Waits {
     kEntry,
   };
 
-  explicit Waits(services::Host& host) : host_(host) {}
+  explicit Waits(const Context& context) : context_(context) {}
 
   /// Refuses the request and returns true if too many requests are waiting. Call this before add().
   bool refuse(const net::Responder& respond) const;
@@ -57,7 +57,7 @@ class Waits {
   };
   static constexpr std::size_t kMax = 256;
 
-  services::Host& host_;
+  const Context& context_;
   /// A deque keeps references valid if a wait's callback adds more waits while it runs.
   std::deque<Wait> waits_;
 };

@@ -24,6 +24,7 @@ void BulkGate::add(std::size_t weight, raft::Time deadline, Turn turn) {
   if (waiting_.size() == kWaitingMax || waiting_weight_ + weight > kWaitingWeightMax) {
     return turn(too_many_batches());
   }
+  retry_at_.reset();
   waiting_weight_ += weight;
   waiting_.emplace(deadline, Waiting{weight, std::move(turn)});
 }
@@ -38,7 +39,7 @@ void BulkGate::admit(raft::Time now, bool has_disk_backlog) {
   const std::size_t limit = now < shared_until_ ? kSharedWeightMax : kAdmittedWeightMax;
   while (!waiting_.empty()) {
     const std::size_t weight = waiting_.begin()->second.weight;
-    if (admitted_weight_ > 0 && admitted_weight_ + weight > limit) return;
+    if (admitted_weight_ > 0 && admitted_weight_ + weight > limit) return postpone(now);
     admitted_weight_ += weight;
     admitted_at_ = now;
     end_first(std::nullopt);
@@ -46,6 +47,7 @@ void BulkGate::admit(raft::Time now, bool has_disk_backlog) {
 }
 
 void BulkGate::finished(std::size_t weight, raft::Time now) {
+  retry_at_.reset();
   admitted_weight_ -= weight;
   if (weight <= kSharedWeightMax) return;
   rests_until_ = now + std::min(kRestPerTimeAdmitted * (now - admitted_at_), kRestMax);
@@ -63,7 +65,7 @@ std::optional<raft::Time> BulkGate::next_deadline() const {
 }
 
 void BulkGate::expire(raft::Time now) {
-  retry_at_.reset();
+  if (retry_at_ <= now) retry_at_.reset();
   while (!waiting_.empty() && waiting_.begin()->first <= now) end_first(too_many_batches());
 }
 

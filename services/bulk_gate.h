@@ -34,6 +34,8 @@ class BulkGate {
   void note_small_request() { has_seen_small_request_ = true; }
   /// Call this instead of admit() while the disk is busy. next_deadline() asks for another try.
   void postpone(raft::Time now);
+  /// Returns true if that try is not due yet, and no request has come or gone in the meantime.
+  bool is_postponed() const { return retry_at_.has_value(); }
   void finished(std::size_t weight, raft::Time now);
   /// Call this if an admitted request has timed out. Its client will probably send it again.
   void note_timeout(raft::Time now) { repetitions_until_ = now + kRepeatedFor; }

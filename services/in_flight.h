@@ -58,18 +58,15 @@ class InFlight {
   std::size_t waiting() const { return waiting_; }
   bool holds_nothing() const { return proposals_.empty() && waiting_ == 0 && held_ == 0; }
 
-  /// Call this after the entry at `log_position` has been applied. Answers the requests that were
-  /// proposed at that index. If the applied entry is the one that was proposed, each waiter
-  /// receives `to_answer(its part of outcomes)`. If a different entry was committed instead, they
-  /// are refused.
+  /// Call this after each entry of the service has been applied. If it was proposed here, each of
+  /// its waiters receives `to_answer(its part of outcomes)`. Other proposals up to that index are
+  /// refused, because different entries were committed instead.
   template <class Outcome, class ToAnswer>
   void applied(LogPosition log_position, const std::vector<Outcome>& outcomes, ToAnswer to_answer) {
     while (!proposals_.empty() && proposals_.begin()->first.index <= log_position.index) {
       auto node = proposals_.extract(proposals_.begin());
-      // Entries are applied in order, so no proposal with a lower index is left.
-      ENSURE_EQ(node.key().index, log_position.index);
       if (node.key() != log_position) {
-        fail(node.mapped(), Refusal{Reason::kNoLeader, "leadership was lost; nothing was done"});
+        fail(node.mapped(), overwritten());
         continue;
       }
       ENSURE_EQ(outcomes.size(), node.mapped().size);
@@ -80,13 +77,13 @@ class InFlight {
       spare_ = std::move(node);
     }
   }
+  /// Call this once first_index() is applied, in case that entry belongs to another service.
+  void passed(raft::Index applied) { fail_up_to(applied, overwritten); }
   /// Call this when a snapshot has replaced the state up to `index`. Requests that were proposed up
   /// to that index get the answer "unknown outcome".
-  void skipped_to(raft::Index index) {
-    while (!proposals_.empty() && proposals_.begin()->first.index <= index) {
-      fail(proposals_.extract(proposals_.begin()).mapped(), unknown());
-    }
-  }
+  void skipped_to(raft::Index index) { fail_up_to(index, unknown); }
+  /// Requires !empty().
+  raft::Index first_index() const { return proposals_.begin()->first.index; }
 
   /// Returns the time at which to call expire() next. It may be before the next deadline, but never
   /// after it.
@@ -123,6 +120,14 @@ class InFlight {
 
   static Answer unknown() {
     return Unknown{"the request was written to the log, but not confirmed in time"};
+  }
+  static Answer overwritten() {
+    return Refusal{Reason::kNoLeader, "leadership was lost; nothing was done"};
+  }
+  void fail_up_to(raft::Index index, Answer (*answer)()) {
+    while (!empty() && first_index() <= index) {
+      fail(proposals_.extract(proposals_.begin()).mapped(), answer());
+    }
   }
   template <class AnswerAt>
   void settle(const Proposal& proposal, AnswerAt answer_at) {

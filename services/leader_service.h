@@ -76,33 +76,26 @@ class LeaderService : public Proposer<Request, Outcome> {
     }
     return true;
   }
-  void propose() override {
-    if (bulk_.waiting() > 0) {
-      host().is_disk_busy() ? bulk_.postpone(host().now())
-                            : bulk_.admit(host().now(), host().has_disk_backlog());
-    }
-    Proposer<Request, Outcome>::propose();
-  }
-  void applied(LogPosition place, const Command* command) final {
-    if (command == nullptr) bulk_.note_small_request();  // of another service
-    Proposer<Request, Outcome>::applied(place, command);
-  }
-  void not_leading() override {
-    bulk_.refuse_all({Reason::kNoLeader, "leadership was lost; nothing was done"});
-    Proposer<Request, Outcome>::not_leading();
-  }
-  std::optional<raft::Time> next_deadline() const override {
-    std::optional<raft::Time> others = Proposer<Request, Outcome>::next_deadline();
-    if (bulk_.waiting() > 0) others = earliest({others, bulk_.next_deadline()});
-    return loading_.empty() ? others : earliest({others, loading_.begin()->first.deadline});
-  }
-  void tick(raft::Time now) override {
-    Proposer<Request, Outcome>::tick(now);
-    bulk_.expire(now);
-    while (!loading_.empty() && loading_.begin()->first.deadline <= now) {
+  Wakeup run(const Turn& turn) override {
+    while (!loading_.empty() && loading_.begin()->first.deadline <= turn.now) {
       loading_.extract(loading_.begin())
           .mapped()(Refusal{Reason::kBusy, "the disk did not answer in time; try again"});
     }
+    if (bulk_.waiting() > 0) admit_bulk(turn);
+    Wakeup wakeup = Proposer<Request, Outcome>::run(turn);
+    if (!loading_.empty()) wakeup.by(loading_.begin()->first.deadline);
+    return wakeup.by(bulk_.next_deadline());
+  }
+  void applied(LogPosition place, const Command& command) final {
+    note_other_entries(place.index - 1);
+    last_noted_ = place.index;
+    Proposer<Request, Outcome>::applied(place, command);
+  }
+  void leader_changed(Leadership leadership) override {
+    if (leadership != Leadership::kHere) {
+      bulk_.refuse_all({Reason::kNoLeader, "leadership was lost; nothing was done"});
+    }
+    Proposer<Request, Outcome>::leader_changed(leadership);
   }
   void close() override {
     lifetime_.end();
@@ -160,6 +153,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     load_and_read(std::move(read), host().now() + host().timeout(), std::move(done));
   }
   using Proposer<Request, Outcome>::host;
+  using Proposer<Request, Outcome>::wake;
   /// Ends with close(). The leader's replies may arrive later.
   const Lifetime& lifetime() const { return lifetime_; }
   /// Like ask(), with a deadline.
@@ -320,7 +314,7 @@ class LeaderService : public Proposer<Request, Outcome> {
     loading_records_ += records;
     const Load load{deadline, ++last_load_};
     loading_.emplace(load, std::move(done));
-    host().wake();
+    wake();
     // The range comes last, because it may depend on the other records.
     auto loaded = [this, load, records, asked = std::move(request),
                    next = has_keys ? rounds + 1 : kLoadingRoundsMax]() mutable {
@@ -344,7 +338,7 @@ class LeaderService : public Proposer<Request, Outcome> {
       GroupDone finished = [this, weight, done = std::move(done)](Answers answers) {
         bulk_.finished(weight, host().now());
         if (is_unknown(answers.front())) bulk_.note_timeout(host().now());
-        host().wake();
+        wake();
         done(std::move(answers));
       };
       const auto write = [=, this](std::vector<Request> changes) {
@@ -360,7 +354,18 @@ class LeaderService : public Proposer<Request, Outcome> {
       });
     };
     bulk_.add(weight, admit_by, std::move(turn));
-    host().wake();
+    wake();
+  }
+  void admit_bulk(const Turn& turn) {
+    bulk_.expire(turn.now);
+    if (!turn.may_propose || bulk_.is_postponed()) return;
+    if (host().is_disk_busy()) return bulk_.postpone(turn.now);
+    note_other_entries(host().state().position().index);
+    bulk_.admit(turn.now, host().has_disk_backlog());
+  }
+  /// Entries of other services count as small requests.
+  void note_other_entries(raft::Index up_to) {
+    if (std::exchange(last_noted_, up_to) != up_to) bulk_.note_small_request();
   }
   void serve_changes(std::vector<Request> changes, std::size_t bytes, raft::Micros timeout,
                      GroupDone done) {
@@ -391,6 +396,8 @@ class LeaderService : public Proposer<Request, Outcome> {
   const Codec<Request> requests_;
   const Codec<Outcome> outcomes_;
   BulkGate bulk_;
+  /// The entries up to this index belong to this service, or bulk_ has been told of them.
+  raft::Index last_noted_;
   std::size_t pending_bytes_ = 0;
   std::size_t pending_reads_ = 0;
   std::size_t pending_long_reads_ = 0;

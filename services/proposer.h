@@ -35,44 +35,27 @@ class Proposer : public Service {
   using Queue = RequestQueue<Request, Answer>;
   using Group = typename Queue::Group;
 
-  void start(Host& its_host) override { host_ = &its_host; }
-  /// Proposes entries for the queued requests, unless it is better to wait for more requests.
-  void propose() override {
-    if (queue_.empty()) return batch_delay_.stop();
-    Proposer::tick(host_->now());  // a request that has timed out must not be written
-    if (queue_.empty() || in_flight_.room() < Queue::kMaxGroup) return batch_delay_.stop();
-    if (batch_delay_.wait(host_->now())) return;
-    batch_delay_.proposed();
-    while (!queue_.empty() && in_flight_.room() >= Queue::kMaxGroup) {
-      Group group = queue_.next_group(std::exchange(spare_group_, {}));
-      Entry entry = make_entry(group, host_->time_us());
-      const Result<LogPosition> place = host_->propose(std::move(entry.bytes));
-      if (place) {
-        group.requests.clear();
-        spare_group_ = {std::move(group.requests),
-                        in_flight_.add(*place, std::move(group.waiters))};
-        if (entry.command) cache_records(*entry.command);
-      } else {
-        refuse_all(group.waiters, Reason::kBusy, place.error().message);
-      }
-    }
+  void start(Host& its_host) override {
+    host_ = &its_host;
+    number_ = machine().number();
   }
-  void hold_back() override { batch_delay_.stop(); }
-  void applied(LogPosition place, const Command* command) override {
-    command != nullptr ? on_applied(place, *command) : answer_entry(place, {});
+  Wakeup run(const Turn& turn) override {
+    // First, because a request that has timed out must not be written.
+    refuse_all(queue_.expire(turn.now), Reason::kNoLeader,
+               "the request timed out before it was written to the log");
+    if (!in_flight_.empty()) in_flight_.passed(host_->state().position().index);
+    in_flight_.expire(turn.now);
+    turn.may_propose ? propose(turn.now) : batch_delay_.stop();
+    Wakeup wakeup;
+    if (!in_flight_.empty()) wakeup.index = in_flight_.first_index();
+    return wakeup.by(queue_.next_expiry()).by(batch_delay_.until()).by(in_flight_.next_expiry());
   }
   void replaced(raft::Index index) override { in_flight_.skipped_to(index); }
-  void not_leading() override {
+  void leader_changed(Leadership leadership) override {
+    if (leadership == Leadership::kHere) return;
     refuse_all(queue_.take_all(), Reason::kNoLeader, "leadership was lost; nothing was done");
   }
-  std::optional<raft::Time> next_deadline() const override {
-    return earliest({queue_.next_expiry(), batch_delay_.until(), in_flight_.next_expiry()});
-  }
-  void tick(raft::Time now) override {
-    refuse_all(queue_.expire(now), Reason::kNoLeader,
-               "the request timed out before it was written to the log");
-    in_flight_.expire(now);
-  }
+  void applied(LogPosition place, const Command& command) override { on_applied(place, command); }
   bool is_idle() const override { return in_flight_.waiting() == 0; }
   void close() override {
     refuse_all(queue_.take_all(), Reason::kNoLeader, "this node is shutting down");
@@ -107,6 +90,7 @@ class Proposer : public Service {
 
   // --- For a subclass to call --------------------------------------------------------------------
   Host& host() const { return *host_; }
+  void wake() { host_->wake(number_); }
   /// Returns a refusal if this member does not lead or is shutting down, and nullopt otherwise.
   std::optional<Refusal> not_serving() const {
     if (host_->life() >= Life::kStopping) {
@@ -139,7 +123,7 @@ class Proposer : public Service {
   void enqueue(raft::Time now, Request&& request, Waiter<Answer>&& waiter) {
     batch_delay_.arrived(now, waiter.times);
     queue_.add(std::move(request), std::move(waiter));
-    host_->wake();
+    wake();
   }
   /// Queues requests that must share one entry, without requests of other clients in between.
   void enqueue_together(std::vector<Request> requests, std::vector<Waiter<Answer>> waiters) {
@@ -147,7 +131,7 @@ class Proposer : public Service {
     for (const Waiter<Answer>& waiter : waiters) size += waiter.times;
     batch_delay_.arrived(host_->now(), size);
     queue_.add_together(std::move(requests), std::move(waiters));
-    host_->wake();
+    wake();
   }
   /// Answers the requests of the entry at `place`, if they wait on this member.
   void answer_entry(LogPosition place, const std::vector<Outcome>& outcomes) {
@@ -164,6 +148,25 @@ class Proposer : public Service {
   }
 
  private:
+  /// Proposes entries for the queued requests, unless it is better to wait for more requests.
+  void propose(raft::Time now) {
+    if (queue_.empty() || in_flight_.room() < Queue::kMaxGroup) return batch_delay_.stop();
+    if (batch_delay_.wait(now)) return;
+    batch_delay_.proposed();
+    while (!queue_.empty() && in_flight_.room() >= Queue::kMaxGroup) {
+      Group group = queue_.next_group(std::exchange(spare_group_, {}));
+      Entry entry = make_entry(group, host_->time_us());
+      const Result<LogPosition> place = host_->propose(std::move(entry.bytes));
+      if (place) {
+        group.requests.clear();
+        spare_group_ = {std::move(group.requests),
+                        in_flight_.add(*place, std::move(group.waiters))};
+        if (entry.command) cache_records(*entry.command);
+      } else {
+        refuse_all(group.waiters, Reason::kBusy, place.error().message);
+      }
+    }
+  }
   static void refuse_all(const std::vector<Waiter<Answer>>& waiters, Reason why,
                          std::string_view message) {
     for (const Waiter<Answer>& waiter : waiters) waiter.done(Refusal{why, std::string(message)});
@@ -181,6 +184,7 @@ class Proposer : public Service {
   }
 
   Host* host_ = nullptr;
+  std::uint8_t number_ = 0;
   Queue queue_;
   /// Empty. Kept to reuse its memory.
   Group spare_group_;

@@ -1,10 +1,12 @@
 // The interfaces between a service and the member that runs it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -70,15 +72,16 @@ class Host {
 
   /// Calls `done` as soon as a leader is known, or with NoLeader after about an election timeout.
   virtual void find_leader(std::function<void(Leader)> done) = 0;
-  /// Schedules a turn of the event loop. If this member leads, it calls Service::propose().
-  virtual void wake() = 0;
+  /// Calls Service::run() soon, for the service with this number.
+  virtual void wake(std::uint8_t service) = 0;
 
   // --- At the leader -----------------------------------------------------------------------------
   /// Returns the replicated time to write into the next command.
   virtual std::uint64_t time_us() = 0;
   /// Appends the command to the log and returns its position. The command will be committed there
   /// unless leadership changes. Fails if the command cannot be written, for instance because
-  /// leadership is being transferred. Call this only from Service::propose().
+  /// leadership is being transferred. The service then runs again in later turns. Requires
+  /// Turn::may_propose.
   virtual Result<LogPosition> propose(std::string command) = 0;
   /// Notifies the other members as soon as the entry at `index` is committed. Without this call,
   /// they are notified with the next entry or heartbeat. Call this if clients of other members are
@@ -110,12 +113,33 @@ struct RequestCounts {
   std::uint64_t waiting = 0;
 };
 
+/// The circumstances of Service::run().
+struct Turn {
+  raft::Time now;
+  /// If this is false, the service runs again once it is true.
+  bool may_propose = false;
+};
+
+/// When a service must run again, even if nothing happens to it. The default is never.
+struct Wakeup {
+  raft::Time time{std::numeric_limits<std::uint64_t>::max()};
+  /// The service also runs once this index is applied, even if the entry belongs to another one.
+  raft::Index index{std::numeric_limits<std::uint64_t>::max()};
+
+  Wakeup& by(std::optional<raft::Time> deadline) {
+    if (deadline) time = std::min(time, *deadline);
+    return *this;
+  }
+};
+
+enum class Leadership { kHere, kElsewhere, kNowhere };
+
 /// A replicated service on one member, such as ticket::Issuer or tree::Tree. Its StateMachine
 /// defines the effect of its log entries. The Service itself keeps track of the clients that are
 /// waiting for an answer.
 ///
 /// To change the state, a service on the leader queues the request and calls Host::wake(). The Host
-/// calls propose() as soon as an entry can be written, and the service passes a command to
+/// calls run(), and as soon as an entry can be written, the service passes a command to
 /// Host::propose(). Once the entry is committed, the Host applies it on every member and calls
 /// applied(), where the service answers the clients that are waiting for it.
 ///
@@ -128,36 +152,28 @@ class Service {
   /// Called once, before any function below. `host` stays valid until close() has returned.
   virtual void start(Host& host) = 0;
 
-  // --- The leader's turn -------------------------------------------------------------------------
-  /// Called when entries can be written. Must propose the queued requests.
-  virtual void propose() = 0;
-  /// Called instead of propose() while no entry can be written.
-  virtual void hold_back() {}
+  /// Does the work that is due, such as proposing the queued requests, and ending those that have
+  /// timed out. Called only after Host::wake(), after news, and as the last result has asked. So the
+  /// service must call Host::wake() whenever other code gives it work or an earlier deadline. The
+  /// simulator checks that any further call would find nothing to do.
+  virtual Wakeup run(const Turn& turn) = 0;
 
-  // --- The log -----------------------------------------------------------------------------------
-  /// Called after the entry at `place` has been applied. `command` is null if the entry does not
-  /// belong to this service.
-  virtual void applied(LogPosition place, const Command* command) = 0;
-  /// Called when a snapshot has replaced the state up to `index`.
+  // --- News. A call of run() follows -------------------------------------------------------------
+  /// Called after an entry of this service has been applied at `place`. run() follows each series
+  /// of these calls immediately.
+  virtual void applied(LogPosition place, const Command& command) = 0;
+  /// Called when a snapshot has replaced the state up to `index`. run() follows immediately.
   virtual void replaced(raft::Index index) = 0;
-  /// Called once after each series of calls to applied() or replaced().
-  virtual void settled() {}
-  /// Called when this member may have lost leadership, and so will not propose the queued requests.
-  virtual void not_leading() {}
-  /// Called when there is a new leader, or when the same leader has begun a new term. Requests to
-  /// the previous leader may be lost.
-  virtual void leader_changed() {}
+  /// Called when the leader, the term or this member's role has changed. Requests to the previous
+  /// leader may be lost.
+  virtual void leader_changed(Leadership /*leadership*/) {}
   /// Called when a fence has stopped this service. Must end every wait and connection, because
   /// their clients would otherwise go on trusting this cluster.
   virtual void fenced(const std::string& /*why*/) {}
-
-  // --- Time and shutdown -------------------------------------------------------------------------
-  /// Returns the time at which to call tick(), or nullopt if no call is needed.
-  virtual std::optional<raft::Time> next_deadline() const { return std::nullopt; }
-  virtual void tick(raft::Time /*now*/) {}
   /// Called when the member begins to shut down. The shutdown completes once is_idle() returns
   /// true, or after a timeout.
   virtual void stop() {}
+
   virtual bool is_idle() const { return true; }
   /// Answers all pending requests.
   virtual void close() = 0;
@@ -178,7 +194,7 @@ class Service {
   virtual bool holds_nothing() const { return request_counts().waiting == 0; }
 };
 
-/// Combines deadlines for Service::next_deadline().
+/// Returns the earliest of the times that are set.
 [[gnu::always_inline]] inline std::optional<raft::Time> earliest(
     std::initializer_list<std::optional<raft::Time>> times) {
   std::optional<raft::Time> first;

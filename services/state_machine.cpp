@@ -33,13 +33,10 @@ Result<std::unique_ptr<Command>> StateMachines::decode(std::string_view entry) c
 }
 
 const StateMachine* StateMachines::owner_of(std::string_view entry) const {
-  const auto machine = std::find_if(
-      all_.begin(), all_.end(), [entry](const StateMachine* each) { return owns(*each, entry); });
+  if (entry.empty()) return nullptr;
+  const auto number = static_cast<std::uint8_t>(entry.front());
+  const auto machine = std::ranges::find(all_, number, &StateMachine::number);
   return machine == all_.end() ? nullptr : *machine;
-}
-
-bool StateMachines::owns(const StateMachine& machine, std::string_view entry) {
-  return !entry.empty() && static_cast<std::uint8_t>(entry.front()) == machine.number();
 }
 
 bool StateMachines::accept(std::string_view key, std::string_view value) const {

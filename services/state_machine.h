@@ -111,8 +111,6 @@ class StateMachines {
   const std::vector<const StateMachine*>& all() const { return all_; }
 
   Result<std::unique_ptr<Command>> decode(std::string_view entry) const;
-  /// Returns true if `machine` handles the entry.
-  static bool owns(const StateMachine& machine, std::string_view entry);
   bool accept(std::string_view key, std::string_view value) const;
   /// Adds an accepted record to the census for match().
   void count(std::string_view key, std::string_view value, Census& census) const;

@@ -143,6 +143,8 @@ class Disk {
   virtual bool is_behind() const = 0;
   /// Returns a number that identifies the checkpoint that is being written, or 0 if there is none.
   virtual std::uint64_t running_checkpoint() const = 0;
+  /// Sets a function to call whenever that number changes, possibly from inside another call.
+  virtual void on_checkpoint(Done callback) = 0;
 
   /// Reads the entries [from, to] for a follower. A large range is cut short, but `done` gets at
   /// least one entry. `done` gets an empty list if `from` has been compacted or is beyond the end

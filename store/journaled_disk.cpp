@@ -98,6 +98,10 @@ void JournaledDisk::write_waiting_save() {
   writing_.done = std::move(waiting.done);
   writing_.sequence = journal_.last_sequence();
   remember(std::move(waiting.save));
+  // Each system call of a save protects data. Beside the record's pwrite() and fdatasync(), a second
+  // pwrite() leaves the receipt, without which a damaged record would pass for an unfinished one. It
+  // must follow the flush, and precede the acknowledgment. Every 2 ms, statx() checks that the
+  // journal was not deleted. Every 5 ms, timerfd_settime() renews the alarm for a hung disk.
   auto job = [this, flush] {
     journal_.write(writing_.placed);
     if (flush) writing_.flush_time = this->flush();
@@ -309,6 +313,7 @@ void JournaledDisk::begin_checkpoint(Done done) {
 }
 
 void JournaledDisk::submit(bool free_space_first) {
+  checkpoint_callback_();
   checkpointer_.post([this, in_flight = in_flight_, free_space_first] {
     run_checkpoint(in_flight, free_space_first);
   });
@@ -348,6 +353,7 @@ void JournaledDisk::committed(const CommitResult& committed, std::chrono::nanose
   counters_.last_checkpoint_bytes = committed.bytes_written;
   checkpoints_ = committed.record.journal.checkpoint;
   space_ = committed.space;
+  checkpoint_callback_();
   journal_.allow(log_format_of(in_flight->batch.entries));
   if (in_flight->batch.switch_to) {
     journal_.allow(in_flight->batch.switch_to->state.configuration.configuration.log_format());

@@ -93,6 +93,7 @@ class JournaledDisk final : public Disk {
   bool is_busy() const override;
   bool is_behind() const override;
   std::uint64_t running_checkpoint() const override { return in_flight_ ? checkpoints_ + 1 : 0; }
+  void on_checkpoint(Done callback) override { checkpoint_callback_ = std::move(callback); }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override;
@@ -280,6 +281,7 @@ class JournaledDisk final : public Disk {
   raft::Index stored_index_;       // position of the state in the database
   std::uint64_t log_version_ = 0;  // counts truncations of the log
   std::function<void(raft::Index)> compacted_callback_;
+  Done checkpoint_callback_ = [] {};
   raft::SnapshotId newest_snapshot_;
   std::vector<SnapshotOrder> snapshot_orders_;
   SpaceReport space_;

@@ -81,6 +81,7 @@ class Impl final : public LmdbDisk {
   bool is_busy() const override { return disk_->is_busy(); }
   bool is_behind() const override { return disk_->is_behind(); }
   std::uint64_t running_checkpoint() const override { return disk_->running_checkpoint(); }
+  void on_checkpoint(Done callback) override { disk_->on_checkpoint(std::move(callback)); }
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override {
     disk_->fetch(request, std::move(done));
   }

@@ -63,7 +63,7 @@ void Forwarder::make_room(std::size_t size, Terms terms) {
   if (batch_.size != 0) return;
   batch_.terms = terms;
   batch_.deadline = replica_.now() + terms.timeout;
-  replica_.wake();
+  replica_.schedule_turn();
 }
 
 void Forwarder::append(ticket::Request request, ticket::Waiter waiter) {

@@ -43,8 +43,7 @@ std::uint64_t Clocks::now_us() const {
 }
 
 bool Clocks::is_settled() const {
-  return confirmed_ || comparisons_with_leader_ >= kReportsToWait ||
-         context_.options.wall_clock_us() == 0 || is_confirmed(now_us());
+  return stays_settled() || context_.options.wall_clock_us() == 0 || is_confirmed(now_us());
 }
 
 bool Clocks::is_confirmed(std::uint64_t time_us) const {

@@ -32,6 +32,8 @@ class Clocks {
   /// Returns false after the start, until a majority agrees on the time, or has had a leader for
   /// long enough to report its clocks.
   bool is_settled() const;
+  /// Returns true once compare() has seen that too, so that no clock can change it any more.
+  bool stays_settled() const { return confirmed_ || comparisons_with_leader_ >= kReportsToWait; }
   /// See net::MemberStatus::clock_error_s.
   std::uint64_t error_s() const { return error_s_; }
   void check_invariants(raft::Time now) const;

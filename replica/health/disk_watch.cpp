@@ -32,15 +32,15 @@ std::optional<raft::Time> DiskWatch::reading_since() const {
   return services::earliest({applier_.caching_since(), *reads_.begin()});
 }
 
-std::optional<raft::Time> DiskWatch::hangs_at() const {
+raft::Time DiskWatch::hangs_at() const {
   const auto since = services::earliest({reading_since(), saving_since_, pinging_since_});
-  if (!since) return std::nullopt;
   const ReplicaOptions& options = context_.options;
-  return *since + std::max(options.request_timeout, options.raft.election_timeout_max);
+  return since.value_or(context_.now()) +
+         std::max(options.request_timeout, options.raft.election_timeout_max);
 }
 
 std::optional<raft::Time> DiskWatch::next_deadline() const {
-  return hangs_ ? std::nullopt : hangs_at();
+  return hangs_ ? std::nullopt : std::optional(hangs_at());
 }
 
 void DiskWatch::follow_checkpoints() {
@@ -75,6 +75,7 @@ bool DiskWatch::is_outdone_by(const net::MemberStatus& other, raft::Time now) co
 }
 
 void DiskWatch::expire(raft::Time now) {
+  follow_checkpoints();  // the disk may have become busy
   if (!saving_since_ && !pinging_since_ && now >= idle_since_ + kPingInterval) {
     pinging_since_ = now;
     context_.disk.ping(context_.lifetime.guard([this] {
@@ -82,8 +83,7 @@ void DiskWatch::expire(raft::Time now) {
       idle_since_ = context_.now();
     }));
   }
-  const std::optional<raft::Time> deadline = hangs_at();
-  const bool hangs = deadline && now >= *deadline;
+  const bool hangs = now >= hangs_at();
   if (std::exchange(hangs_, hangs) == hangs) return;
   context_.node.set_disk_hangs(hangs);
   if (!hangs) return logger::info("the disk answers again");

@@ -27,10 +27,11 @@ class DiskWatch {
   void begin_save();
   void end_save(raft::Time now);
 
-  /// Call this after each turn of the event loop.
+  /// Call this when a checkpoint has begun or ended.
   void follow_checkpoints();
   /// Call this at next_deadline(), and a few times a second.
   void expire(raft::Time now);
+  /// Work that begins later cannot hang before this time, so the caller need not ask again for it.
   std::optional<raft::Time> next_deadline() const;
 
   bool is_saving() const { return saving_since_.has_value(); }
@@ -46,7 +47,7 @@ class DiskWatch {
 
  private:
   std::optional<raft::Time> reading_since() const;
-  std::optional<raft::Time> hangs_at() const;
+  raft::Time hangs_at() const;
 
   const Context& context_;
   const Applier& applier_;

@@ -30,7 +30,7 @@ class Health {
   Health(const Context& context, const Peers& peers, const Applier& applier,
          std::function<void()> report);
 
-  /// Call this at every alarm, before the Raft core's.
+  /// Call this at next_deadline(), and before each tick of the Raft core.
   void expire(raft::Time now);
   std::optional<raft::Time> next_deadline() const;
   /// Call this before each report to the members. `due` is the time for which it was planned.

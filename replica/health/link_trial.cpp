@@ -56,7 +56,10 @@ std::optional<raft::Time> LinkTrial::next_deadline() const {
   return run_ ? std::optional(run_->next_check) : std::nullopt;
 }
 
-void LinkTrial::join() { context_.host.leads() ? report_() : begin(context_.now()); }
+void LinkTrial::join() {
+  context_.host.leads() ? report_() : begin(context_.now());
+  context_.wake();
+}
 
 bool LinkTrial::is_late(raft::MemberId member) const {
   return links_.lateness(member, peers_.report_interval()) >= context_.node.election_timeout() / 4;

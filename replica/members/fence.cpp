@@ -71,6 +71,7 @@ void Fence::read_decisions() {
   if (std::exchange(decisions_.keeps, decisions.keeps) != decisions.keeps) has_news_ = true;
   accept(decisions);
   follow_stop();
+  context_.wake();
 }
 
 void Fence::accept(const fence::Decisions& decisions) {
@@ -235,7 +236,7 @@ void Fence::follow_stop() {
   was_replaced_ = was_replaced_ && stop == Stop::kEverything;
   has_news_ = true;
   store();
-  context_.host.wake();
+  context_.wake();
 }
 
 bool Fence::may_vote_for(raft::MemberId candidate) const {
@@ -263,7 +264,7 @@ void Fence::store() {
     stored_ = others;
     if (stored_stop() != before) has_news_ = true;
     if (stored_stop() != stop_) store();
-    context_.host.wake();
+    context_.wake();
   };
   context_.callbacks.store_fence({context_.options.cluster_id, others_, was_replaced_},
                                  context_.lifetime.guard(stored));
@@ -282,12 +283,12 @@ void Fence::tick() {
   search_.update();
   const std::uint64_t now_us = context_.now().value;
   probe(raft::Time(now_us - std::min<std::uint64_t>(now_us, kBetweenProbes)));
+  share_old_addresses();
   store();
   check_invariants();
 }
 
 bool Fence::advance() {
-  share_old_addresses();
   const bool has_progress = search_.advance();
   return std::exchange(has_news_, false) || has_progress;
 }

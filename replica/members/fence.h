@@ -41,8 +41,10 @@ class Fence {
   void reported(raft::MemberId member, const net::MemberStatus& status);
   /// Call this before each periodic report.
   void tick();
-  /// Call this in each turn. Returns true if the members need a report now.
+  /// Call this in each turn, unless is_at_rest() and no tick is due. Returns true if the members
+  /// need a report now.
   bool advance();
+  bool is_at_rest() const { return search_.is_open() && !search_.is_searching() && !has_news_; }
 
   fence::Stop stop() const { return stop_; }
   /// Returns true while requests must wait, because another cluster may still be found.

@@ -30,8 +30,10 @@ class FormatUpgrades {
         common_since_(context.began) {}
 
   void answer(const net::UpgradeCall& call, const net::Responder& respond);
-  /// Call this in each turn of a leader that is ready. Returns true while requests must wait,
-  /// because the leader is activating the oldest format that it writes.
+  /// Returns true if the data has a format that this release only reads.
+  bool has_unwritten_format() const;
+  /// Meanwhile, call this in each turn of a leader that is ready. Returns true while requests must
+  /// wait, because the leader is activating the oldest format that it writes.
   bool leave_unwritten_format();
   /// Returns why the leader cannot write commands yet, or an empty string if it can.
   std::string why_unwritable() const;
@@ -41,7 +43,6 @@ class FormatUpgrades {
   void warn_of_old_program(raft::MemberId member, const net::MemberStatus& status) const;
 
  private:
-  bool has_unwritten_format() const;
   std::string lack_of_space() const;
   std::string obstacle_to(raft::LogFormat format) const;
 

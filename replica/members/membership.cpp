@@ -191,7 +191,7 @@ void Membership::remove(raft::MemberId member, raft::Index expected,
   if (!proposed) return respond(leader_.refusal(proposed.error(), member.node));
   const LogEvent event("member_removed", {{"peer", member.node.value}});
   logger::info("node {} is being removed", member.node.value);
-  context_.host.wake();
+  context_.wake();
   const auto is_gone = [this, member] {
     return context_.committed_members().find(member) == nullptr;
   };
@@ -301,7 +301,7 @@ void Membership::remove_server(raft::NodeId node, const std::string& address, ra
                          formatted("member {} is at {}, not at {}", node.value, shown, address)));
   }
   begin_removal(*member, expected, respond);
-  context_.host.wake();
+  context_.wake();
 }
 
 // --- This node -----------------------------------------------------------------------------------

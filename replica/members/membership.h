@@ -50,7 +50,8 @@ class Membership {
   void ask_to_vote() const;
   /// Returns true if this node was asked to leave, so that its removal is expected.
   bool leaving() const { return context_.now() < leaving_until_; }
-  /// Call this after each turn. Ends the replica if the cluster has removed this node.
+  /// Call this when the Raft core's standing has changed, and after each turn until has_joined().
+  /// Ends the replica if the cluster has removed this node.
   void follow();
 
  private:

@@ -18,7 +18,7 @@ bool Probes::try_all(const std::vector<std::string>& addresses, const net::Probe
     const auto ended = [this, address, began = context_.now()](const auto& answers) {
       attempts_[address] = {false, began};
       for (const net::Probed& answer : answers) on_answer_(address, answer);
-      context_.host.wake();
+      context_.wake();
     };
     context_.callbacks.probe(address, probe, context_.lifetime.guard(ended));
   }

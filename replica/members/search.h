@@ -31,7 +31,7 @@ class Search {
   void update();
   void refused(raft::MemberId member);
   void reported(raft::MemberId member, const net::FenceReport& report);
-  /// Call this in each turn. Returns true if the members need a report now.
+  /// See Fence::advance().
   bool advance();
 
   bool is_searching() const { return is_searching_; }

@@ -53,7 +53,7 @@ void run_all(series::Series& service, const Scans& scans, series::Done done) {
   };
   const auto progress = std::make_shared<Progress>(Progress{scans.size(), {}, std::move(done)});
   for (const std::shared_ptr<series::Scan>& scan : scans) {
-    service.run(scan, kScanTimeMax, [progress](series::Answer answer) {
+    service.run_scan(scan, kScanTimeMax, [progress](series::Answer answer) {
       if (!std::holds_alternative<series::Outcome>(answer)) progress->answer = std::move(answer);
       if (--progress->left == 0) progress->done(progress->answer);
     });
@@ -234,7 +234,7 @@ void show_period(const std::shared_ptr<series::DigestScan::Cache>& digests, Page
       page.send(one_period(page.visit, *scan, *digest));
     };
     if (!scan->account() || !scan->account()->period.closed) return send(pending);
-    pending.service.run(digest, kDigestTimeMax, pending.unless_refused(send));
+    pending.service.run_scan(digest, kDigestTimeMax, pending.unless_refused(send));
   });
 }
 

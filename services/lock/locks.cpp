@@ -164,7 +164,7 @@ void Locks::begin_wait(const Request& request, Wait wait,
         waits_.add(host().now(), std::move(wait));
         answer_fulfilled(name);
         if (has_left_queue) answer_dequeued(name);
-        host().wake();
+        wake();
       });
 }
 
@@ -233,7 +233,7 @@ void Locks::abandon(Wait wait) {
   ask(request, [this, alive = lifetime().token(), wait = std::move(wait)](const Answer& answer) {
     if (std::holds_alternative<Outcome>(answer) || !alive || host().now() >= wait.until) return;
     waits_.add(host().now(), wait);
-    host().wake();
+    wake();
   });
 }
 
@@ -280,7 +280,7 @@ void Locks::finish_loading() {
       wait.done(Unknown{"this node had fallen behind the cluster"});
     }
   }
-  host().wake();
+  wake();
 }
 
 void Locks::on_applied(services::LogPosition place, const services::Command& command) {
@@ -288,8 +288,7 @@ void Locks::on_applied(services::LogPosition place, const services::Command& com
   granted_ += effects.granted;
   expired_ += effects.expired;
   for (const Summary& summary : effects.changed) table_.update(summary);
-  // Notify the other members, whose long polls may be waiting for this entry. announce() also wakes
-  // this member, which then schedules the next Sweep.
+  // Notify the other members, whose long polls may be waiting for this entry.
   if (host().leads() && !effects.changed.empty()) host().announce(place.index);
   answer_entry(place, effects.outcomes);
   if (waits_.empty()) return;
@@ -318,13 +317,10 @@ void Locks::write_metrics(metrics::Page& page) const {
 
 // --- Time and shutdown ---------------------------------------------------------------------------
 
-std::optional<raft::Time> Locks::next_deadline() const {
-  return services::earliest({LeaderService::next_deadline(), waits_.next_deadline(), sweep_at_});
-}
-
-void Locks::tick(raft::Time now) {
-  LeaderService::tick(now);
-  for (Wait& wait : waits_.take_due(now)) end_wait(std::move(wait));
+services::Wakeup Locks::run(const services::Turn& turn) {
+  for (Wait& wait : waits_.take_due(turn.now)) end_wait(std::move(wait));
+  const std::optional<raft::Time> next_sweep = turn.may_propose ? sweep(turn.now) : std::nullopt;
+  return LeaderService::run(turn).by(next_sweep).by(waits_.next_deadline());
 }
 
 void Locks::interrupt_waits(const std::string& why) {

@@ -71,12 +71,9 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
-  void propose() override;
-  void hold_back() override;
+  services::Wakeup run(const services::Turn& turn) override;
   void replaced(raft::Index index) override;
   void fenced(const std::string& why) override { interrupt_waits(why); }
-  std::optional<raft::Time> next_deadline() const override;
-  void tick(raft::Time now) override;
   void stop() override;
   void close() override;
   void write_metrics(metrics::Page& page) const override;
@@ -110,7 +107,7 @@ class Locks final : public services::LeaderService<Request, Outcome> {
   std::optional<services::Refusal> refuse(const Request& change) const override;
   Entry make_entry(Group& group, std::uint64_t time_us) override;
   Answer read(const Request& request) override;
-  void sweep();
+  std::optional<raft::Time> sweep(raft::Time now);
 
   const Options options_;
   const StateMachine machine_{};
@@ -130,8 +127,7 @@ class Locks final : public services::LeaderService<Request, Outcome> {
 
   // The following fields are used only while this member is the leader.
   bool is_sweeping_ = false;
-  std::optional<raft::Time> sweep_at_;
-  /// After a Sweep has failed, the next one waits until this time.
+  /// After a Sweep has failed or was refused, the next one waits until this time.
   raft::Time no_sweep_before_;
 };
 

@@ -53,44 +53,31 @@ std::optional<Refusal> Locks::refuse(const Request& change) const {
 
 // --- Changes -------------------------------------------------------------------------------------
 
-void Locks::propose() {
-  sweep();
-  LeaderService::propose();
-}
-
 Locks::Entry Locks::make_entry(Group& group, std::uint64_t time_us) {
   Batch batch{time_us, options_.wall_clock_ms(), std::move(group.requests)};
   return {encode(batch), std::make_unique<BatchCommand>(std::move(batch))};
 }
 
-/// Queues a Sweep if one is due. Otherwise schedules the next Sweep. In an idle cluster, a Sweep
-/// may name no lock, and only write the time into the log.
-void Locks::sweep() {
-  sweep_at_.reset();
+/// Queues a Sweep if one is due. Otherwise returns the time of the next one. In an idle cluster, a
+/// Sweep may name no lock, and only write the time into the log.
+std::optional<raft::Time> Locks::sweep(raft::Time now) {
   auto due_us = table_.next_sweep_us(options_.locks_max);
-  if (!due_us || is_sweeping_) return;
+  if (!due_us || is_sweeping_ || !is_loaded_) return std::nullopt;
   if (table_.has_expiring()) {
     due_us = std::min(*due_us, host().state().position().time_us + kUnloggedUsMax);
   }
-  const raft::Time now = host().now();
   const std::uint64_t now_us = host().time_us();
   const raft::Time due = std::max(now + (std::max(*due_us, now_us) - now_us), no_sweep_before_);
-  if (due > now || closed() || full(1, false)) {
-    sweep_at_ = due > now ? due : now + kSweepAgain;
-    return;
-  }
+  if (due > now) return due;
+  if (closed() || full(1, false)) return no_sweep_before_ = now + kSweepAgain;
   is_sweeping_ = true;
   const auto done = [this](const Answer& answer) {
     is_sweeping_ = false;
     if (!std::holds_alternative<Outcome>(answer)) no_sweep_before_ = host().now() + kSweepAgain;
-    host().wake();
+    wake();
   };
   enqueue(now, table_.sweep(now_us, options_.locks_max), {done, now + host().timeout()});
-}
-
-void Locks::hold_back() {
-  sweep_at_.reset();
-  LeaderService::hold_back();
+  return std::nullopt;
 }
 
 // --- Reads ---------------------------------------------------------------------------------------

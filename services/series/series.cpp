@@ -1,6 +1,7 @@
 #include "services/series/series.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <span>
 #include <utility>
@@ -24,6 +25,7 @@ namespace {
 /// The code of a Take, its date, and the lengths of its six texts.
 constexpr std::size_t kTakeFramingBytesMax = 17;
 constexpr std::size_t kScansMax = 128;
+constexpr raft::Micros kWatchAgain = 1'000'000;
 
 bool has_numbers(const Outcome& outcome, std::uint64_t count) {
   for (const NumberRun& run : outcome.runs) {
@@ -38,9 +40,7 @@ bool has_numbers(const Outcome& outcome, std::uint64_t count) {
 Series::Series(Options options)
     : LeaderService({encode, decode_request}, kOutcomeCodec),
       options_(std::move(options)),
-      shut_([this](std::shared_ptr<Scan> scan,
-                   Done done) { run(std::move(scan), 0, std::move(done)); },
-            options_.wall_clock_ms) {}
+      shut_(std::bind_front(&Series::scan_for_watch, this), options_.wall_clock_ms) {}
 
 void Series::start(services::Host& its_host) {
   LeaderService::start(its_host);
@@ -52,6 +52,22 @@ void Series::replaced(raft::Index index) {
   load_totals();
 }
 
+services::Wakeup Series::run(const services::Turn& turn) {
+  if (turn.now < no_watch_before_) return LeaderService::run(turn).by(no_watch_before_);
+  shut_.proceed();
+  return LeaderService::run(turn);
+}
+
+void Series::scan_for_watch(std::shared_ptr<Scan> scan, Done done) {
+  run_scan(std::move(scan), 0, [this, done = std::move(done)](const Answer& answer) {
+    if (!std::holds_alternative<Outcome>(answer)) {
+      no_watch_before_ = host().now() + kWatchAgain;
+      wake();
+    }
+    done(answer);
+  });
+}
+
 void Series::load_totals() {
   host().cache(std::vector{std::string(kTotalsKey)}, [this] {
     totals_ = totals_of(host().state());
@@ -59,7 +75,7 @@ void Series::load_totals() {
   });
 }
 
-void Series::run(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done) {
+void Series::run_scan(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done) {
   if (scans_.size() >= kScansMax) {
     return done(services::Refusal{services::Reason::kBusy, "too many pending reads; try again"});
   }

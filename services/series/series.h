@@ -52,12 +52,12 @@ class Series final : public services::LeaderService<Request, Outcome> {
   /// Runs the scan on this member's state, which may be old, and asks it to end after `time_max`.
   /// All scans take turns, so other work never waits for more than one step. `done` gets an empty
   /// Outcome, or a Refusal.
-  void run(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done);
+  void run_scan(std::shared_ptr<Scan> scan, raft::Micros time_max, Done done);
 
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
   void replaced(raft::Index index) override;
-  void settled() override { shut_.proceed(); }
+  services::Wakeup run(const services::Turn& turn) override;
   void write_metrics(metrics::Page& page) const override;
   /// Returns the encoded Totals, or nothing if there is neither a series nor a pause.
   std::string status() const override;
@@ -82,6 +82,7 @@ class Series final : public services::LeaderService<Request, Outcome> {
   void on_applied(services::LogPosition place, const services::Command& command) override;
   void watch_refusals(const EntryCommand& applied);
   void load_totals();
+  void scan_for_watch(std::shared_ptr<Scan> scan, Done done);
   void step_first_scan();
 
   const Options options_;
@@ -91,6 +92,8 @@ class Series final : public services::LeaderService<Request, Outcome> {
   std::uint64_t numbers_applied_ = 0;
   services::BehindWatch behind_{"register_behind", "series"};
   ShutWatch shut_;
+  /// shut_ waits until this time after one of its scans has failed.
+  raft::Time no_watch_before_;
   /// The first one is taking a step.
   std::deque<RunningScan> scans_;
 };

@@ -84,14 +84,11 @@ std::optional<Refusal> Issuer::refusal_of(std::span<const Request> requests) {
   return full(count(requests), checks_space);
 }
 
-void Issuer::propose() {
+services::Wakeup Issuer::run(const services::Turn& turn) {
+  queries_->answer_changed();
+  queries_->expire(turn.now);
   has_queued_ = false;
-  Proposer::propose();
-}
-
-void Issuer::hold_back() {
-  has_queued_ = false;
-  Proposer::hold_back();
+  return Proposer::run(turn).by(queries_->next_expiry());
 }
 
 Issuer::Entry Issuer::make_entry(Group& group, std::uint64_t time_us) {
@@ -168,16 +165,7 @@ void Issuer::replaced(raft::Index index) {
   queries_->note_all_changed();
 }
 
-// --- Time and shutdown ---------------------------------------------------------------------------
-
-std::optional<raft::Time> Issuer::next_deadline() const {
-  return services::earliest({Proposer::next_deadline(), queries_->next_expiry()});
-}
-
-void Issuer::tick(raft::Time now) {
-  Proposer::tick(now);
-  queries_->expire(now);
-}
+// --- Imports and shutdown ------------------------------------------------------------------------
 
 /// Handles an import request. A sequence that is already past the requested number is left
 /// unchanged, without an error.

@@ -60,12 +60,8 @@ class Issuer final : public Proposer {
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
-  void propose() override;
-  void hold_back() override;
+  services::Wakeup run(const services::Turn& turn) override;
   void replaced(raft::Index index) override;
-  void settled() override { queries_->answer_changed(); }
-  std::optional<raft::Time> next_deadline() const override;
-  void tick(raft::Time now) override;
   void stop() override { queries_->refuse_awaiting(); }
   void close() override;
   /// Handles only imports (services/ticket/import.h). All other ticket requests have their own
@@ -93,8 +89,8 @@ class Issuer final : public Proposer {
   const StateMachine machine_;
   BatchBuilder builder_;
   std::optional<Queries> queries_;
-  /// True if a request was queued since the last turn. The cluster was open then and had free
-  /// space, so the requests that arrive before the next turn skip these two checks.
+  /// True if a request was queued since the last run(). The cluster was open then and had free
+  /// space, so the requests that arrive before the next one skip these two checks.
   bool has_queued_ = false;
   /// Totals of the entries that this member has applied since it started. numbers_issued_ includes
   /// only entries that were applied while this member was the leader.

@@ -48,7 +48,6 @@ void Queries::read_stale(Query query, QueryDone done) {
   }
   if (!has_room_for(query)) return done(too_many());
   look_up(add(std::move(query), host_.timeout(), std::move(done)));
-  host_.wake();
 }
 
 void Queries::await(const Read& read, raft::Index not_before, raft::Time deadline, QueryDone done) {
@@ -64,7 +63,6 @@ void Queries::await(const Read& read, raft::Index not_before, raft::Time deadlin
   pending->not_before = not_before;
   ++awaited_;
   look_up(pending);
-  host_.wake();
 }
 
 // --- The lists of queries ------------------------------------------------------------------------
@@ -80,6 +78,7 @@ Queries::Shared Queries::add(Query query, raft::Micros timeout, QueryDone done) 
   bytes_ += pending->bytes;
   pending->done = std::move(done);
   pending->place = all_.emplace(host_.now() + timeout, pending);
+  if (pending->place == all_.begin()) host_.wake(kCommandType);  // for the deadline
   return pending;
 }
 

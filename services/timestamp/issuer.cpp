@@ -66,6 +66,7 @@ void Issuer::give_numbers(std::uint64_t count, raft::Time deadline, Reply reply)
   memory_->next = last + 1;
   takes_.push_back({first, last, deadline, std::move(reply)});
   answer_due();
+  if (!takes_.empty()) host_.wake(kServiceNumber);  // for the deadline
 }
 
 /// Also moves the pace. Requires memory.
@@ -84,7 +85,7 @@ void Issuer::answer_due() {
   const std::uint64_t due = std::min(memory_->next - 1, memory_->limit());
   const std::uint64_t wanted = std::max(clock + kLeadUs, due + kStepUs);
   if (due + kLeadUs / 2 > memory_->proposed && wanted >= memory_->proposed + kStepUs / 2) {
-    if (std::exchange(wanted_, wanted) == 0) host_.wake();
+    if (std::exchange(wanted_, wanted) == 0) host_.wake(kServiceNumber);
   }
   // A reply may lead to another take.
   while (!takes_.empty()) {

@@ -38,9 +38,10 @@ class Issuer {
   explicit Issuer(services::Host& host) : host_(host), bound_(bound_in(host.state())) {}
 
   void take(std::uint64_t count, raft::Micros timeout, Reply reply);
-  /// Call this from Service::propose(). Raises the bound if that is due.
+  /// Call this if the service may propose. Raises the bound if that is due.
   void lead();
-  /// Answers the takes whose numbers may leave. Call this in each turn.
+  /// Answers the takes whose numbers may leave. Call this at next_deadline(), and when the leader
+  /// has changed.
   void answer_due();
   std::optional<raft::Time> next_deadline() const;
 

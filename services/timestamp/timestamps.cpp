@@ -53,7 +53,7 @@ void Timestamps::take(const Request& request, Done done) {
   }
   if (batches_.size() == sent_ || batches_.back().count + request.count > kCountMax) {
     batches_.push_back({.callers = {}, .deadline = host_->now() + host_->timeout()});
-    host_->wake();
+    host_->wake(kServiceNumber);
   }
   batches_.back().callers.push_back({request, std::move(done)});
   batches_.back().count += request.count;
@@ -81,7 +81,7 @@ void Timestamps::answer_batches() {
       // This call has overtaken an earlier one that was repeated. A pipeline needs them in order.
       first_call_ += std::exchange(sent_, 0);
       for (Batch& batch : batches_) batch.answer.reset();
-      return host_->wake();
+      return host_->wake(kServiceNumber);
     }
     if (taken != nullptr) last_given_ = taken->last();
     const Batch batch = std::move(batches_.front());
@@ -127,19 +127,16 @@ void Timestamps::start(services::Host& host) {
   issuer_.emplace(host);
 }
 
-void Timestamps::propose() {
-  hold_back();
-  issuer_->lead();
-}
-
 /// Only the bound needs an entry, so requests go on while the disk is busy.
-void Timestamps::hold_back() {
-  if (waiting_ > 0) send_batches();
-  issuer_->answer_due();
+services::Wakeup Timestamps::run(const services::Turn& turn) {
+  send_batches();
+  if (const auto due = issuer_->next_deadline(); due && *due <= turn.now) issuer_->answer_due();
+  if (turn.may_propose) issuer_->lead();
+  return services::Wakeup().by(issuer_->next_deadline());
 }
 
-void Timestamps::applied(services::LogPosition /*place*/, const services::Command* command) {
-  if (command != nullptr) issuer_->applied(static_cast<const Raise&>(*command));
+void Timestamps::applied(services::LogPosition /*place*/, const services::Command& command) {
+  issuer_->applied(static_cast<const Raise&>(command));
 }
 
 void Timestamps::close() {

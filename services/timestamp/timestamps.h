@@ -43,12 +43,11 @@ class Timestamps final : public services::Service, public Api {
   void start(services::Host& host) override;
   bool serve(std::string_view request, raft::Micros timeout,
              std::function<void(services::LeaderReply)> reply) override;
-  void propose() override;
-  void hold_back() override;
-  void applied(services::LogPosition place, const services::Command* command) override;
+  services::Wakeup run(const services::Turn& turn) override;
+  void applied(services::LogPosition place, const services::Command& command) override;
   void replaced(raft::Index /*index*/) override { issuer_->replaced(); }
+  void leader_changed(services::Leadership /*leadership*/) override { issuer_->answer_due(); }
   void fenced(const std::string& why) override { issuer_->forget({services::Reason::kBusy, why}); }
-  std::optional<raft::Time> next_deadline() const override { return issuer_->next_deadline(); }
   bool is_idle() const override { return batches_.empty() && issuer_->holds_nothing(); }
   void close() override;
 

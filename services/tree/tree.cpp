@@ -201,7 +201,7 @@ void Tree::heard(Client& client) {
 
 void Tree::leave(Client& client, bool ends_soon) {
   watches_.forget(client);
-  if (watches_.needs_sweep()) host_->wake();
+  if (watches_.needs_sweep()) host_->wake(kMachineNumber);
   answered_.erase(client.number());
   held_.erase(client.number());
   if (const auto token = token_by_client_.extract(client.number())) {
@@ -259,10 +259,9 @@ void Tree::disconnect_idle() {
 
 // --- The log -------------------------------------------------------------------------------------
 
-void Tree::applied(services::LogPosition /*place*/, const services::Command* command) {
-  if (command == nullptr) return;
+void Tree::applied(services::LogPosition /*place*/, const services::Command& command) {
   // The command has this type because machine() created it.
-  const auto& entry = static_cast<const BatchCommand&>(*command);
+  const auto& entry = static_cast<const BatchCommand&>(command);
   has_records_ = true;
   operations_applied_ += entry.outcomes().size();
   if (leads_) batch_delay_.answered(entry.outcomes().size());
@@ -324,7 +323,7 @@ void Tree::replaced(raft::Index /*index*/) {
   read_totals();
 }
 
-void Tree::settled() {
+void Tree::settle() {
   for (const auto& [number, client] : std::exchange(answered_, {})) client->on_settled();
   if (stopping_) disconnect_idle();
   finish_syncs();
@@ -341,8 +340,13 @@ void Tree::finish_syncs() {
   }
 }
 
-void Tree::leader_changed() {
+void Tree::leader_changed(services::Leadership leadership) {
   leads_ = false;
+  if (leadership != services::Leadership::kHere) {
+    queue_.clear();
+    queued_bytes_ = 0;
+  }
+  if (leadership == services::Leadership::kNowhere) return;
   // Send a report to the new leader immediately, because this member accepts no clients until then.
   next_tick_ = host_->now();
   outbox_->send_again();
@@ -355,16 +359,21 @@ void Tree::fenced(const std::string& why) {
 
 // --- Time ----------------------------------------------------------------------------------------
 
-std::optional<raft::Time> Tree::next_deadline() const {
-  if (watches_.needs_sweep()) return host_->now();
-  const std::optional<raft::Time> gathered = batch_delay_.until();
-  if (!options_.serves && !(leads_ && has_records_)) return gathered;
-  return services::earliest({gathered, next_tick_});
+services::Wakeup Tree::run(const services::Turn& turn) {
+  settle();
+  watches_.sweep(options_.records_at_once);
+  if (turn.may_propose && !leads_) begin_to_lead();
+  const bool ticks = options_.serves || (leads_ && has_records_);
+  if (ticks && next_tick_ <= turn.now) tick(turn.now);
+  turn.may_propose ? propose(turn.now) : batch_delay_.stop();
+  services::Wakeup wakeup;
+  if (!syncs_.empty()) wakeup.index = syncs_.front().index;
+  if (ticks) wakeup.by(next_tick_);
+  if (watches_.needs_sweep()) wakeup.by(turn.now);
+  return wakeup.by(batch_delay_.until());
 }
 
 void Tree::tick(raft::Time now) {
-  watches_.sweep(options_.records_at_once);
-  if (now < next_tick_) return;
   next_tick_ = now + kTick;
   outbox_->send();
   for (; !ending_.empty() && ending_.front().first <= now; ending_.pop_front()) {

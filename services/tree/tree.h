@@ -103,16 +103,11 @@ class Tree final : public services::Service {
   // --- services::Service -------------------------------------------------------------------------
   const services::StateMachine& machine() const override { return machine_; }
   void start(services::Host& host) override;
-  void propose() override;
-  void hold_back() override { batch_delay_.stop(); }
-  void applied(services::LogPosition place, const services::Command* command) override;
+  services::Wakeup run(const services::Turn& turn) override;
+  void applied(services::LogPosition place, const services::Command& command) override;
   void replaced(raft::Index index) override;
-  void settled() override;
-  void not_leading() override;
-  void leader_changed() override;
+  void leader_changed(services::Leadership leadership) override;
   void fenced(const std::string& why) override;
-  std::optional<raft::Time> next_deadline() const override;
-  void tick(raft::Time now) override;
   void stop() override;
   bool is_idle() const override { return sessions_.empty(); }
   void close() override { disconnect_all("this node is shutting down"); }
@@ -167,7 +162,9 @@ class Tree final : public services::Service {
   void end_session(const Close& close) { outbox_->abandon(outbox_->add(encode(close))); }
   void answer(const Operation& operation, const Outcome& outcome);
   void answer_written(std::uint64_t ordinal, const Outcome& outcome);
+  void settle();
   void finish_syncs();
+  void tick(raft::Time now);
   void disconnect(Client& client, std::string_view why);
   void disconnect_all(std::string_view why);
   void disconnect_idle();
@@ -178,6 +175,7 @@ class Tree final : public services::Service {
   void note_remote_clients();
   bool take(std::vector<std::string> operations, Origin origin);
   void begin_to_lead();
+  void propose(raft::Time now);
   void cache_records(const std::string& entry);
   void watch_sessions(const Operation& operation, const Outcome& outcome);
   void load_sessions(std::string after);
@@ -223,7 +221,7 @@ class Tree final : public services::Service {
   std::unordered_map<std::string, std::uint64_t> unclaimed_;
   /// Close operations that leave() has scheduled, ordered by due time.
   std::deque<std::pair<raft::Time, Close>> ending_;
-  /// Clients that were answered since the last call of settled(), by client number.
+  /// Clients that were answered since the last call of settle(), by client number.
   std::map<std::uint64_t, Client*> answered_;
   std::deque<Sync> syncs_;
 

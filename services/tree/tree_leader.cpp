@@ -89,14 +89,13 @@ bool Tree::take(std::vector<std::string> operations, Origin origin) {
     queue_.push_back(std::move(bytes));
   }
   batch_delay_.arrived(host_->now(), operations.size());
-  host_->wake();
+  host_->wake(kMachineNumber);
   return true;
 }
 
-void Tree::propose() {
-  if (!leads_) begin_to_lead();
+void Tree::propose(raft::Time now) {
   if (queue_.empty()) return batch_delay_.stop();
-  if (batch_delay_.wait(host_->now())) return;
+  if (batch_delay_.wait(now)) return;
   if (!has_records_ && !host_->propose(first_entry(host_->time_us(), options_.wall_clock_ms())))
     return;
   batch_delay_.proposed();
@@ -139,12 +138,6 @@ void Tree::cache_records(const std::string& entry) {
   host_->cache(std::move(keys), [this] { caching_ = false; });
 }
 
-void Tree::not_leading() {
-  leads_ = false;
-  queue_.clear();
-  queued_bytes_ = 0;
-}
-
 void Tree::reply_with_index(std::function<void(services::LeaderReply)> reply) {
   host_->confirm_read([this, reply = std::move(reply)](bool leads) {
     if (!leads) return reply(services::Refusal{});
@@ -164,6 +157,7 @@ void Tree::await_index(const services::LeaderReply& reply, std::function<void(bo
   if (error != std::errc()) return done(false);
   syncs_.push_back({raft::Index(index), std::move(done)});
   finish_syncs();
+  if (!syncs_.empty()) host_->wake(kMachineNumber);
 }
 
 void Tree::sync(std::function<void(bool)> done) {

@@ -75,8 +75,7 @@ TEST_CASE("after a lost reply, a read is repeated, but a change that is not idem
   }
 }
 
-TEST_CASE(
-    "a request that has timed out is not proposed, even before tick() has noticed the timeout") {
+TEST_CASE("a request that has timed out is not proposed, even before its alarm has fired") {
   struct Host : tree::Alone {
     raft::Time now() override { return time; }
     raft::Time time;
@@ -202,8 +201,10 @@ TEST_CASE("a service appears in the metrics, the status and the status page") {
 
 TEST_CASE("the event loop does not spin if a service's deadline is always in the past") {
   struct Late : Counter {
-    std::optional<raft::Time> next_deadline() const override { return raft::Time(0); }
-    void tick(raft::Time /*now*/) override { REQUIRE(++ticks <= 2'000); }
+    services::Wakeup run(const services::Turn& /*turn*/) override {
+      REQUIRE(++ticks <= 2'000);
+      return {.time = raft::Time(0)};
+    }
     int ticks = 0;
   };
   Late late;

@@ -15,7 +15,7 @@ ticketd_test(replica SLOW_CASES
           replica_batches_test.cpp search_test.cpp
           debug_log_test.cpp preconditions_test.cpp
           health_test.cpp reply_conversion_test.cpp slots_test.cpp standing_test.cpp verifier_test.cpp
-          replica_timestamps_test.cpp
+          replica_timestamps_test.cpp agenda_test.cpp
   LINKS replica_fixture)
 
 ticketd_test(replica_models GROUP recovery COSTLY

@@ -102,6 +102,7 @@ void Cluster::make(Node& node) {
                                               *node.loop, *node.disk, *node.transport, callbacks);
   node.replica = &node.member->replica();
   node.tickets = &node.member->tickets();
+  node.loop->after_turn = [replica = node.replica] { replica->check_skipped_work(); };
   node.transport->start(*node.replica);
   node.replica->start();
 }

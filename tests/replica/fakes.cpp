@@ -62,7 +62,10 @@ void FakeLoop::defer(std::function<void()> turn) {
 }
 
 void FakeLoop::defer_turn() {
-  defer([this] { turn_handler_(); });
+  defer([this] {
+    turn_handler_();
+    after_turn();
+  });
 }
 
 void FakeLoop::set_alarm(raft::Time when) {

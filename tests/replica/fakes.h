@@ -69,6 +69,7 @@ class FakeLoop : public Loop {
   /// Alarms fire this late, as on a machine that is starved of processor time.
   raft::Micros alarm_delay = 0;
   Freezer freezer;
+  std::function<void()> after_turn = [] {};
 
  private:
   World& world_;
@@ -141,6 +142,7 @@ class FakeDisk : public store::Disk {
   bool is_busy() const override { return busy; }
   bool is_behind() const override { return behind; }
   std::uint64_t running_checkpoint() const override { return checkpoint_number; }
+  void on_checkpoint(Done /*callback*/) override {}
   void fetch(const raft::FetchEntries& request, std::function<void(raft::Entries)> done) override;
   void fetch(const raft::FetchChunk& request,
              std::function<void(std::optional<raft::SnapshotChunk>)> done) override;

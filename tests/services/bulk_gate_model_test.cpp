@@ -63,6 +63,7 @@ class GateModel {
       ++overloads;
       return expected_.push_back(-batch.id);
     }
+    retry_at_ = kNever;
     waiting_.insert(std::ranges::upper_bound(waiting_, batch.deadline, {}, &Batch::deadline),
                     batch);
   }
@@ -91,10 +92,12 @@ class GateModel {
       admitted_at_ = now_;
       expected_.push_back(next.id);
     }
+    if (!waiting_.empty()) retry_at_ = std::min(retry_at_, now_ + 2'000);
   }
   void finish(std::size_t kept) {
     for (; admitted_.size() > kept; admitted_.pop_back()) {
       gate_.finished(admitted_.back(), now_);
+      retry_at_ = kNever;
       if (admitted_.back() <= BulkGate::kSharedWeightMax) continue;
       rests_until_ = now_ + std::min<raft::Micros>(3 * (now_ - admitted_at_), 60'000);
       waits_until_ = now_ + 250'000;
@@ -110,7 +113,7 @@ class GateModel {
   }
   void expire() {
     gate_.expire(now_);
-    retry_at_ = kNever;
+    if (retry_at_ <= now_) retry_at_ = kNever;
     expect_refusals_until(now_);
   }
   void refuse_all() {

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from bugs import (connections, elections, fences, lock_command, locks, machines, members, networks,
                   overload, redis, register, repair, replication, requests, series, store, tickets,
-                  timestamps, tree, verification)
+                  timestamps, tree, verification, wakeups)
 from bugs.bug import Bug
 from planted_switches import can_switch
 
@@ -23,7 +23,7 @@ HINTS = ROOT / "tests" / "sim" / "bugs" / "hints"
 
 SUBJECTS = (elections, fences, replication, members, store, requests, tickets, locks, series, tree,
             redis, connections, lock_command, verification, register, repair, machines, overload,
-            networks, timestamps)
+            networks, timestamps, wakeups)
 BUGS = [bug for subject in SUBJECTS for bug in subject.BUGS]
 
 

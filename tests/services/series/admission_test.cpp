@@ -34,13 +34,13 @@ struct Admission : tree::Alone {
   }
   /// Returns the number of changes that are past the gate, and have no answer yet.
   std::size_t admit() {
-    series.propose();
+    series.run({clock, true});
     return series.request_counts().waiting;
   }
-  void pass(raft::Micros time) { series.tick(clock = clock + time); }
+  void pass(raft::Micros time) { series.run({clock = clock + time}); }
   void serve_all() {
     for (const auto& read : std::exchange(reads, {})) read(true);
-    for (int turns = 0; turns < 100; ++turns, pass(1'000)) turn(series);
+    for (int turns = 0; turns < 100; ++turns, clock = clock + 1'000) turn(series);
   }
   void refuse_reads() {
     for (const auto& read : std::exchange(reads, {})) read(false);
@@ -88,7 +88,7 @@ TEST_CASE_FIXTURE(Admission, "each limit is the same after an overload, however 
     CHECK(unanswered == limit);
     CHECK_FALSE(series.holds_nothing());
     if (end == "timeout") pass(timeout());
-    if (end == "lost leadership") series.not_leading();
+    if (end == "lost leadership") series.leader_changed(services::Leadership::kNowhere);
     if (end == "success") serve_all();
     if (end == "shutdown") series.close();
     refuse_reads();
@@ -107,7 +107,9 @@ TEST_CASE_FIXTURE(Admission,
     pass(BulkGate::kSharedFor);
     if (before == "a take") send(encode(Take{"s", "r"}));
     if (before == "batches") send(call, 2);
-    if (before == "another service") series.applied({}, nullptr);
+    if (before == "another service") {
+      writable_state().apply(state().position().index + 1, term(), nullptr);
+    }
     if (before == "a read") send(encode(List{}));
     serve_all();
     send(call, 9);
@@ -122,7 +124,7 @@ TEST_CASE_FIXTURE(Admission,
   for (const std::string failure : {"closed", "no space", "no commit", "snapshot", "no commit"}) {
     CAPTURE(failure);
     send(batch_call(1));
-    CHECK(series.next_deadline() <= clock + timeout() / 2);
+    CHECK(series.run({clock}).time <= clock + timeout() / 2);
     pass(timeout() / 4);
     if (failure == "closed") obstacle = failure;
     if (failure == "no space") why_full = failure;

@@ -92,7 +92,7 @@ TEST_CASE_FIXTURE(TwoMembers, "a leader that is deposed sends its queued group t
   GroupMember deposed(true);
   deposed.take("abc");
   deposed.is_leader = false;
-  deposed.series.not_leading();
+  deposed.series.leader_changed(services::Leadership::kElsewhere);
   CHECK(deposed.answers.empty());
   leader.receive(deposed.next_sent());
   CHECK(deposed.answers == "1 2 3 ");
@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(TwoMembers, "a leader that is deposed sends its queued group t
 
 TEST_CASE_FIXTURE(TwoMembers, "a leader repeats a group whose entry was replaced by a snapshot") {
   leader.take("abc");
-  leader.series.propose();
+  leader.series.run({leader.now(), true});
   leader.series.replaced(leader.state().position().index + 1);
   leader.turn(leader.series);
   CHECK(leader.answers.empty());

@@ -38,7 +38,7 @@ struct SlowReads {
     series.ask(List{}, [this](Answer answer) { answers.push_back(std::move(answer)); });
   }
   void scan() {
-    series.run(
+    series.run_scan(
         std::make_shared<NameSearch>(Selection{[](std::string_view) { return true; }}, "", 1),
         1'000, [this](Answer answer) { answers.push_back(std::move(answer)); });
   }
@@ -69,10 +69,9 @@ TEST_CASE_FIXTURE(SlowReads,
 TEST_CASE_FIXTURE(SlowReads, "a read times out if the disk hangs, and is not answered again") {
   list();
   const raft::Time deadline = host.now() + host.timeout();
-  CHECK(series.next_deadline() == deadline);
-  series.tick(host.now());
+  CHECK(series.run({host.now()}).time == deadline);
   CHECK(answers.empty());
-  series.tick(deadline);
+  series.run({deadline});
   CHECK(std::get<services::Refusal>(answers.at(0)).why == services::Reason::kBusy);
   host.loads.at(0)();
   CHECK(answers.size() == 1);
@@ -98,7 +97,7 @@ TEST_CASE_FIXTURE(SlowReads, "scans take turns, are limited, and are each answer
     CHECK(refusals() == 2);
   }
   SUBCASE("the disk hangs") {
-    series.tick(host.now() + host.timeout());
+    series.run({host.now() + host.timeout()});
     host.loads.at(0)();
     CHECK(refusals() == 130);
   }

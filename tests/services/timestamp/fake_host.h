@@ -37,7 +37,7 @@ class FakeHost : public services::Host {
     wall_us += span;
     turn();
   }
-  void turn() { is_leader ? service.propose() : service.hold_back(); }
+  services::Wakeup turn() { return service.run({steady, is_leader}); }
   void confirm(bool is_confirmed = true) {
     for (const auto& done : std::exchange(confirmations, {})) done(is_confirmed);
   }
@@ -49,7 +49,7 @@ class FakeHost : public services::Host {
   void apply(const std::string& entry) {
     const std::unique_ptr<services::Command> command = service.machine().decode(entry).value();
     store.apply(store.position().index + 1, current_term, command.get());
-    service.applied({store.position().index, current_term}, command.get());
+    service.applied({store.position().index, current_term}, *command);
   }
   std::uint64_t bound() const { return bound_in(store); }
 
@@ -68,7 +68,7 @@ class FakeHost : public services::Host {
   void find_leader(std::function<void(services::Leader)> done) override {
     done(services::LeaderHere{});
   }
-  void wake() override { ++wakes; }
+  void wake(std::uint8_t /*service*/) override { ++wakes; }
   std::uint64_t time_us() override { return 0; }
   Result<services::LogPosition> propose(std::string command) override {
     if (refuses_entries) return Error{"leadership is being transferred"};

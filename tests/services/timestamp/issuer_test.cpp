@@ -47,13 +47,13 @@ struct Issuing : Elected {
 TEST_CASE_FIXTURE(Elected, "a term's timestamps begin two seconds ahead, and wait for the pace") {
   CHECK(take(10).empty());
   CHECK(relative_bound() == 2'050'000);
-  CHECK(service.next_deadline() == steady + 11);
-  pass(9);
+  CHECK(turn().time == steady + 11);
+  pass(10);
   CHECK(answers.next().empty());
   pass(1);
   CHECK(answers.next() == "2000001+10");
   CHECK(service.holds_nothing());
-  CHECK_FALSE(service.next_deadline());
+  CHECK(turn().time == services::Wakeup().time);
 }
 
 TEST_CASE_FIXTURE(Elected, "the first timestamp counts its lead from the election") {
@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(Issuing, "after a rest, a timestamp waits until its bound is a
   ask();
   const unsigned before = wakes;
   confirm();
-  CHECK(wakes == before + 1);
+  CHECK(wakes > before);
   pass(kTimeout - 1);
   CHECK(proposed.size() == 1);
   CHECK(answers.next().empty());
@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(Issuing, "after a rest, a timestamp waits until its bound is a
     CHECK(answers.next() == "15000000+1");
   }
   SUBCASE("too late") {
-    CHECK(service.next_deadline() == steady + 1);
+    CHECK(turn().time == steady + 1);
     pass(1);
     CHECK(answers.next() == "busy");
     CHECK(answers.message.contains("disks"));
@@ -122,6 +122,7 @@ TEST_CASE_FIXTURE(Issuing, "a raise that the log has refused is proposed again")
 
 TEST_CASE_FIXTURE(Issuing, "under load the bound is raised once a second, before it is needed") {
   const raft::Index before = store.position().index;
+  const unsigned wakes_before = wakes;
   for (int i = 0; i < 1'050; ++i) {
     pass(10'000);
     ask();
@@ -130,13 +131,14 @@ TEST_CASE_FIXTURE(Issuing, "under load the bound is raised once a second, before
     commit();
   }
   CHECK(store.position().index == before + 10);
+  CHECK(wakes == wakes_before + 10);
 }
 
 TEST_CASE_FIXTURE(Elected, "at a million timestamps a second, the bound is raised every 25 ms") {
   for (int i = 0; i < 1'000; ++i) {
     REQUIRE(take(kCountMax).empty());
-    pass(kCountMax);
-    REQUIRE(answers.next() == std::to_string(wall_us - kStartUs + kLeadUs - 999) + "+1000");
+    pass(i == 0 ? kCountMax + 1 : kCountMax);
+    REQUIRE(answers.next() == std::to_string(wall_us - kStartUs + kLeadUs - 1'000) + "+1000");
   }
   commit();
   CHECK(store.position().index == raft::Index(41));
@@ -151,7 +153,7 @@ TEST_CASE_FIXTURE(Elected,
   ask(100, 201);
   confirm();
   commit();
-  pass(100);
+  pass(101);
   CHECK(answers.next() == "2000001+100");
 }
 

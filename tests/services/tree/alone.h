@@ -17,13 +17,14 @@ class Alone : public services::Host {
  public:
   /// Calls the service so that it proposes its pending work, then applies the entries.
   void turn(services::Service& service) {
-    service.propose();
+    service.run({now(), true});
+    if (proposed_.empty()) return;
     for (const std::string& entry : std::exchange(proposed_, {})) {
       const std::unique_ptr<services::Command> command = service.machine().decode(entry).value();
       state_.apply(state_.position().index + 1, raft::Term(1), command.get());
-      service.applied({state_.position().index, raft::Term(1)}, command.get());
+      service.applied({state_.position().index, raft::Term(1)}, *command);
     }
-    service.settled();
+    service.run({now(), false});
   }
 
   raft::Time now() override { return clock; }
@@ -42,7 +43,7 @@ class Alone : public services::Host {
   void find_leader(std::function<void(services::Leader)> done) override {
     done(services::LeaderHere{});
   }
-  void wake() override {}
+  void wake(std::uint8_t /*service*/) override {}
   std::uint64_t time_us() override { return 1 + clock.value; }
   Result<services::LogPosition> propose(std::string command) override {
     proposed_.push_back(std::move(command));

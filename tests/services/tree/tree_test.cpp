@@ -54,7 +54,6 @@ TEST_CASE("an idle leader writes the time into its log only while a node has a t
   const std::uint64_t nodes = used.tree.totals().nodes;
   const auto logged_s_at = [&](std::uint64_t now_s) {
     used.host.clock = raft::Time(now_s * 1'000'000);
-    used.tree.tick(used.host.clock);
     used.host.turn(used.tree);
     return used.host.state().position().time_us / 1'000'000;
   };
@@ -85,7 +84,8 @@ TEST_CASE("the leader closes a session at once, or step by step if it has many e
     for (std::uint32_t left = nodes; left > 0; left -= step) {
       used.host.turn(used.tree);
       REQUIRE(used.tree.totals().ephemerals == left - step);
-      if (left == nodes) used.tree.not_leading();  // the next leader must go on at once
+      // The next leader must go on at once.
+      if (left == nodes) used.tree.leader_changed(services::Leadership::kNowhere);
     }
     CHECK(used.tree.totals().sessions == 0);
   }
@@ -102,7 +102,6 @@ TEST_CASE("commits are announced only while another member has clients") {
       REQUIRE(used.host.clock < raft::Time() + 20'000'000);
       used.host.clock = used.host.clock + 200'000;
       REQUIRE(used.tree.serve(report, 0, [](const services::LeaderReply& /*reply*/) {}));
-      used.tree.tick(used.host.clock);
       used.host.turn(used.tree);
     }
     CHECK((used.host.announced == used.host.state().position().index) == has_clients);
@@ -123,7 +122,6 @@ TEST_CASE("if many sessions expire together, each entry deletes a limited number
     REQUIRE(used.host.clock < raft::Time() + 20'000'000);
     const std::uint64_t before = used.tree.totals().ephemerals;
     used.host.clock = used.host.clock + 200'000;
-    used.tree.tick(used.host.clock);
     used.host.turn(used.tree);
     CHECK(before - used.tree.totals().ephemerals <= kEphemeralsPerEntry);
   }
@@ -212,10 +210,10 @@ TEST_CASE("each report of a follower shows whether it has clients, even if they 
   tree.open(client, 10'000);
   host.turn(tree);
   host.is_leading = false;
-  tree.not_leading();
+  tree.leader_changed(services::Leadership::kNowhere);
   const auto reports_a_session = [&] {
     host.clock = host.clock + 200'000;
-    tree.tick(host.clock);
+    tree.run({host.clock, false});
     return host.report.size() > 1;
   };
   for (int i = 0; i < 3; ++i) CHECK(reports_a_session());

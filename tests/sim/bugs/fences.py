@@ -64,8 +64,8 @@ BUGS = (
           Edit(SEARCH, "status == nullptr || may_be_stale(member) ||",
                "status == nullptr ? false : may_be_stale(member) ||")),
     _case("fence-keeps-its-clients", "sessions and waits outlast a fence",
-          Edit("replica/replica.cpp", "if (!why.empty()) service->fenced(why);", "")),
+          Edit("replica/replica_watch.cpp", "if (!why.empty()) service.fenced(why);", "")),
     _case("fence-of-series-ends-all-waits", "a fence of the series disconnects all clients",
-          Edit("replica/replica.cpp", "why_closed_for(service->machine().number())",
+          Edit("replica/replica_watch.cpp", "why_closed_for(service.machine().number())",
                "why_closed_for('s')")),
 )

@@ -50,7 +50,7 @@ BUGS = (
              "if (alive && !std::holds_alternative<Unknown>(answer)) --polls_;"),),
         ("--operations", "300", "--lock-clients", "4")),
     Bug("lock-handover-not-announced", "a waiter at a follower has to wait for a heartbeat", (
-        Edit("services/lock/locks.cpp", "host().announce(place.index);", "host().wake();"),),
+        Edit("services/lock/locks.cpp", "host().announce(place.index);", ""),),
         LOCK_CLIENTS),
     Bug("lock-retry-reported-as-not-done",
         "the refusal of a retry hides that the first attempt may have been carried out", (
@@ -60,15 +60,16 @@ BUGS = (
         Edit("services/leader_service.h", "host().confirm_read([",
              "[](auto read) { read(true); }(["),), LOCK_CLIENTS),
     Bug("locks-never-swept", "a lock expires only when a request names it", (
-        Edit("services/lock/locks_leader.cpp", "  sweep();\n", ""),), LOCK_CLIENTS),
+        Edit("services/lock/locks.cpp", "turn.may_propose ? sweep", "false ? sweep"),),
+        LOCK_CLIENTS),
     Bug("queue-grows-without-space", "an owner may join a queue while space is low", (
         Edit("services/lock/locks_leader.cpp", "added != 0 || waits);", "added != 0);"),),
         LOW_SPACE),
     Bug("locks-do-not-expire-while-space-is-low",
         "locks do not expire while space is low", (
             Edit("services/lock/locks_leader.cpp",
-                 "closed() || full(1, false)) {",
-                 "closed() || full(1)) {"),),
+                 "closed() || full(1, false))",
+                 "closed() || full(1))"),),
         LOW_SPACE),
     Bug("lock-read-has-the-time-of-the-last-entry",
         "a read of a lock computes the time that is left from the last entry", (

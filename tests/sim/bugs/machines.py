@@ -64,7 +64,7 @@ BUGS = (
              "disagreements_ + 1 : disagreements_ % kReportsToWait"),
         ), test="test_replica"),
     Bug("leader-writes-before-comparing-clocks", "a restarted leader trusts its own clock", (
-        Edit("replica/replica.cpp", "clocks().is_settled()", "true"),
+        Edit("replica/replica_watch.cpp", "clocks().is_settled()", "true"),
         ), test="test_replica"),
     Bug("new-leader-is-given-up",
         "calls to the new leader are given up with those to the old one", (

@@ -13,7 +13,7 @@ BUGS = (
              "if (shared_until_.value == 0) shared_until_ = now + kSharedFor;"),
         ), test="test_services"),
     Bug("gate-keeps-its-retry", "after a busy disk, the gate asks for ticks without pause", (
-        Edit("services/bulk_gate.cpp", "retry_at_.reset();", ""),
+        Edit("services/bulk_gate.cpp", "if (retry_at_ <= now) retry_at_.reset();", ""),
         ), test="test_services"),
     Bug("batch-gets-its-time-twice",
         "the wait at the gate does not count toward a batch's timeout", (
@@ -23,7 +23,7 @@ BUGS = (
         Edit("services/leader_service.h", "bulk_weight(changes.front()) == 0", "true"),
         ), test="test_series"),
     Bug("batches-ignore-other-services", "batches do not yield to tickets and locks", (
-        Edit("services/leader_service.h", "command == nullptr", "false"),
+        Edit("services/leader_service.h", "std::exchange(last_noted_, up_to) != up_to", "false"),
         ), test="test_series"),
     Bug("pending-bytes-unlimited", "only the number of pending changes is limited", (
         Edit("services/leader_service.h", "pending_bytes_ + bytes > kPendingBytesMax", "false"),

@@ -5,7 +5,7 @@ from .options import SNAPSHOTS, TRUNCATIONS, mix
 
 BUGS = (
     Bug("held-save-forgotten", "a follower that has fallen behind in applying never saves again", (
-        Edit("replica/replica.cpp", "if (!context_.has_ended() && next_save_) begin_save();", ""),
+        Edit("replica/replica.cpp", "} else if (next_save_) {", "} else if (false) {"),
     )),
     Bug("last-index-compared-first", "the longer log wins even if its last term is lower", (
         Edit("raft/log.cpp",
@@ -111,7 +111,7 @@ BUGS = (
              "  if (commit_index() < leading->first_index) {\n    return Refusal::kNotReady;\n  "
              "}\n",
              ""),
-        Edit("replica/replica.cpp", "  if (ready && reads_.", "  if (leads() && reads_."),),
+        Edit("replica/replica.cpp", "allowed >= Allowed::kReads && ", "leads() && "),),
         mix(TRUNCATIONS),
         harness=("--nemesis", "kill-all,kill-leader", "--workload", "sequences")),
     Bug("reads-wait-for-everybody", "a read waits for responses from every follower", (

@@ -61,7 +61,7 @@ BUGS = (
         Edit(TAKING, "end_->latest_date = std::max(end_->latest_date, take.date);", ""),),
         test="test_series"),
     Bug("batch-forgotten-at-the-gate", "batches that must wait are never admitted", (
-        Edit("services/bulk_gate.cpp", "> limit) return;",
+        Edit("services/bulk_gate.cpp", "> limit) return postpone(now);",
              "> limit) return waiting_.clear();"),), SERIES_CLIENTS),
     Bug("repeated-void-needs-space", "a repeated void is refused while space is low", (
         Edit("services/series/series.cpp", "== IfFull::kServedIfRepeated",

@@ -65,7 +65,7 @@ BUGS = (
     Bug("checkpoint-without-the-save",
         "a checkpoint marks a record as stored that it does not contain", (
         Edit("store/journaled_disk.cpp",
-             "  remember(std::move(waiting.save));\n  auto job", "  auto job"),
+             "  remember(std::move(waiting.save));\n  // Each", "  // Each"),
         Edit("store/journaled_disk.cpp",
              "  begin_if_due();\n  arm_alarm();\n}\n\nbool JournaledDisk::promises",
              "  begin_if_due();\n  remember(std::move(waiting.save));\n  arm_alarm();\n}\n\n"

@@ -398,6 +398,13 @@ Micros Process::moment_after(Micros span) const {
   return clock_.moment_of(local_now() + span, simulation_.events.now());
 }
 
+void Process::defer_turn() {
+  deferred_.emplace_back([this] {
+    turn_handler_();
+    replica().check_skipped_work();
+  });
+}
+
 void Process::set_alarm(raft::Time when) {
   wanted_ = when;
   const Micros now = simulation_.events.now();

@@ -174,9 +174,7 @@ class Process : public replica::Loop {
   // --- replica::Loop -----------------------------------------------------------------------------
   raft::Time now() override;
   void defer(std::function<void()> turn) override { deferred_.push_back(std::move(turn)); }
-  void defer_turn() override {
-    deferred_.emplace_back([this] { turn_handler_(); });
-  }
+  void defer_turn() override;
   void on_turn(std::function<void()> handler) override { turn_handler_ = std::move(handler); }
   void set_alarm(raft::Time when) override;
   void on_alarm(std::function<void()> handler) override { alarm_handler_ = std::move(handler); }
