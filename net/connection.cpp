@@ -120,7 +120,7 @@ void Connection::take_read(std::string_view received) {
   }
   last_heard_ = Clock::now();
   if (speech_ == Speech::kOpen) {
-    hear_first(received.front());
+    hear_first(received);
   }
   switch (speech_) {
     case Speech::kHandshake:

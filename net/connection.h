@@ -111,6 +111,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   Clock::time_point last_heard() const { return last_heard_; }
   const std::string& remote() const { return remote_; }
   bool is_in_tls_handshake() const { return speech_ == Speech::kHandshake; }
+  /// Returns true if the peer's first bytes have announced tls::kCallerProtocol.
+  bool is_of_caller() const { return is_of_caller_; }
   /// Null for plain text and during the handshake.
   const tls::Channel* channel() const { return speech_ == Speech::kTls ? channel_.get() : nullptr; }
   io::Socket& socket() { return socket_; }
@@ -135,7 +137,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void fail(const std::string& reason);
 
   // Defined in connection_tls.cpp.
-  void hear_first(char byte);
+  void hear_first(std::string_view received);
   void shake_hands(const std::string& received);
   void take_step(const std::string& received, tls::Handshakes::Step step);
   void decrypt(std::string_view received);
@@ -169,6 +171,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   Clock::time_point finish_by_;
 
   Speech speech_ = Speech::kPlain;
+  bool is_of_caller_ = false;
   tls::Handshakes* handshakes_ = nullptr;
   /// Null for plain text, and while the handshake thread uses the channel.
   std::unique_ptr<tls::Channel> channel_;

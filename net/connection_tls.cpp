@@ -25,15 +25,17 @@ void Connection::dial_tls(std::unique_ptr<tls::Channel> channel, tls::Handshakes
   handshakes_ = &handshakes;
 }
 
-void Connection::hear_first(char byte) {
+void Connection::hear_first(std::string_view received) {
   speech_ = Speech::kPlain;
-  if (byte != tls::kFirstByte) {
+  if (received.front() != tls::kFirstByte) {
     return;
   }
   if (!members_ && !callers_) {
     return refused_("the peer speaks TLS, but this port does not: set --cluster-key");
   }
   speech_ = Speech::kHandshake;
+  // The handshake thread finds that out too, but may be far behind.
+  is_of_caller_ = received.contains(tls::kCallerProtocol);
   channel_ = tls::Channel::accept(std::move(members_), std::move(callers_));
 }
 

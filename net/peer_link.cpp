@@ -175,11 +175,13 @@ void PeerLink::connected() {
                                    core_->stall_limit(peer_.id), core_->warnings());
   socket_.reset();
   state_ = State::kHandshake;
-  deadline_ = Clock::now() + core_->election_timeout() + core_->margin(peer_.id);
+  Clock::duration usual = core_->election_timeout() + core_->margin(peer_.id);
   if (core_->security().dials_tls()) {
-    deadline_ += core_->election_timeout();  // TLS takes a round trip of its own
+    usual += core_->election_timeout();  // TLS takes a round trip of its own
     connection_->dial_tls(core_->security().dial(peer_.address), core_->handshakes());
   }
+  handshake_time_ = std::max(usual, std::exchange(next_handshake_time_, {}));
+  deadline_ = Clock::now() + handshake_time_;
   connection_->start(shared_from_this());
   connection_->send(hello_, kHandshakeBytesMax);
 }
@@ -232,6 +234,13 @@ void PeerLink::refused(const Refused& refused) {
   }
   wait();
   core_->events()->on_refused(peer_.id, trusted);
+}
+
+/// An overloaded peer may be slow every time, and each new connection begins at the end of its
+/// backlog. So the next handshake gets more time.
+void PeerLink::handshake_timed_out() {
+  next_handshake_time_ = std::min(2 * handshake_time_, core_->options().handshake_time);
+  attempt_failed("the handshake timed out");
 }
 
 void PeerLink::attempt_failed(const std::string& reason) {
@@ -329,7 +338,7 @@ void PeerLink::sweep(Clock::time_point now) {
     case State::kConnecting:
       return now >= deadline_ ? attempt_failed("the connection timed out") : void();
     case State::kHandshake:
-      return now >= deadline_ ? attempt_failed("the handshake timed out") : connection_->sweep(now);
+      return now >= deadline_ ? handshake_timed_out() : connection_->sweep(now);
     case State::kWaiting:
       if (now >= retry_at_) {
         state_ = State::kRest;

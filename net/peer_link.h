@@ -144,6 +144,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   void welcomed(const Welcome& welcome);
   void refused(const Refused& refused);
   void answered(Response response);
+  void handshake_timed_out();
   /// Tries the next endpoint, or schedules another attempt.
   void attempt_failed(const std::string& reason);
   void wait();
@@ -164,6 +165,8 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   State state_ = State::kRest;
   /// Deadline of the current step of the attempt.
   Clock::time_point deadline_;
+  /// The time limit of the last handshake, and what the next one needs at least.
+  Clock::duration handshake_time_{}, next_handshake_time_{};
   /// Number of the current attempt. Late callbacks of earlier attempts are ignored.
   std::uint64_t attempt_ = 0;
   /// When the current attempt began, and the last one that failed.

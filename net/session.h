@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/client_network.h"
 #include "net/connection.h"
 #include "net/security.h"
 #include "net/transport_core.h"
@@ -41,6 +42,12 @@ class Session : public ConnectionHandler, public std::enable_shared_from_this<Se
   Clock::time_point accepted_at() const { return accepted_at_; }
   /// Address of the peer, without the port.
   const std::string& machine() const { return machine_; }
+  /// Unfinished handshakes compete within their crowd: the same network, and either callers with
+  /// a token, or all others. So callers cannot crowd out a member, even on its own machine.
+  using Crowd = std::pair<asio::ip::address, bool>;
+  Crowd crowd() const {
+    return {network_of(connection_->socket().client().address()), connection_->is_of_caller()};
+  }
   /// The member at the other end.
   struct Member {
     raft::MemberId id;

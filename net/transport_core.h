@@ -38,7 +38,7 @@ class TransportCore final : public TcpTransport,
   /// out.
   static constexpr std::size_t kMemberReserve = 2 * raft::Configuration::kMaxMembers;
   /// Maximum number of extra connections that are still in their handshake. At this limit, the
-  /// transport finds the address with the most such connections and closes its oldest one. So a
+  /// transport finds the largest Session::Crowd of such connections and closes its oldest one. So a
   /// connection flood can slightly delay a member, but cannot lock it out.
   static constexpr std::size_t kUnknownConnectionsMax = 64;
 

@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/client_network.h"
 #include "net/peer_link.h"
 #include "net/session.h"
 #include "net/transport_core.h"
@@ -27,15 +26,14 @@ void TransportCore::limit_unknown_connections() {
     std::size_t size = 0;
     std::shared_ptr<Session> oldest;
   };
-  std::map<asio::ip::address, Crowd> crowds;
+  std::map<Session::Crowd, Crowd> crowds;
   std::size_t unknown = 0;
   for (const std::shared_ptr<Session>& session : sessions_) {
     if (session->is_welcome()) {
       continue;
     }
     ++unknown;
-    asio::error_code closed;
-    Crowd& crowd = crowds[network_of(asio::ip::make_address(session->machine(), closed))];
+    Crowd& crowd = crowds[session->crowd()];
     ++crowd.size;
     if (!crowd.oldest || session->accepted_at() < crowd.oldest->accepted_at()) {
       crowd.oldest = session;

@@ -155,6 +155,28 @@ TEST_CASE_FIXTURE(
   CHECK(node.ask(security, MembersCall{}) == "done");
 }
 
+TEST_CASE_FIXTURE(TokenClients, "a crowd of callers does not evict a member on the same machine") {
+  asio::io_context loop;
+  TcpOptions options = TestNode::defaults();
+  options.security = keyed(Mode::kRequire, tls::new_cluster_key());
+  options.security.callers = clients;
+  options.rights_of = [](const ClientCredentials&) { return Error{"nobody gets this far"}; };
+  TestNode node(loop, 1, options);
+  const auto begin_handshake = [&](const Security& security) {
+    std::string plain, hello;
+    REQUIRE(security.dial(address_of(node.port()))->open({}, plain, hello));
+    BareSocket socket = BareSocket::dial(loop, node.port());
+    socket.write(hello);
+    return socket;
+  };
+  BareSocket slow_member = begin_handshake(options.security);
+  const Security caller = with_token(kToken);
+  std::vector<BareSocket> callers;
+  while (callers.size() < 80) callers.push_back(begin_handshake(caller));
+  REQUIRE(run_until(loop, [&] { return callers[10].is_closed(); }));
+  CHECK_FALSE(slow_member.is_closed());
+}
+
 TEST_CASE_FIXTURE(TokenClients, "on the local machine a token may be sent in plain text") {
   NodeThread node({});
   Security client = with_token(kToken);

@@ -135,6 +135,26 @@ TEST_CASE("a dialer reconnects if its handshake is not answered") {
   CHECK(run_until(loop, [&] { return a.ready(); }));
 }
 
+TEST_CASE("a dialer reaches a peer whose every handshake takes longer than the usual limit") {
+  asio::io_context loop;
+  BareListener slow(loop);
+  TestNode node(loop, 1);
+  node.transport().set_peers({{member(2), address_of(slow.port())}});
+  std::optional<BareSocket> socket;
+  Clock::time_point answer_at = Clock::time_point::max();
+  CHECK(run_until(loop, [&] {
+    if (auto newer = slow.accept()) {
+      socket = std::move(newer);
+      answer_at = Clock::now() + 3 * to_duration(kElectionTimeout);
+    }
+    if (Clock::now() >= answer_at && !socket->is_closed()) {
+      socket->write(kWelcome);
+      answer_at = Clock::time_point::max();
+    }
+    return node.ready();
+  }));
+}
+
 TEST_CASE("a connection must begin with exactly one handshake") {
   asio::io_context loop;
   TestNode node(loop, 2);
