@@ -148,7 +148,8 @@ func (c *Cluster) askNode(ctx context.Context, n *node, r *request) (*reply, err
 	}
 	answer := &reply{sent: time.Now(), node: n}
 	response, body, err := n.exchange(ctx, r, least(c.config.Timeout, or(r.timeout, forever))+r.wait)
-	if err != nil && isUntrusted(err) {
+	// After a first response the CA file is right, and the URL may lead to other nodes too.
+	if err != nil && isUntrusted(err) && c.served.Load().IsZero() {
 		return nil, &Refusal{Status: statusUntrusted,
 			Text: fmt.Sprintf("%s: %v%s. Check TICKETD_TLS_CA or CAFile", n.url, err, c.config.source)}
 	}

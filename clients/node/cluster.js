@@ -130,11 +130,7 @@ class Node {
       });
     } catch (error) {
       sent.destroy();
-      if (error.code && error.code === sent.socket?.authorizationError) {
-        const detail =
-          `${this.url.origin}: ${error.message}${this.source}. Check TICKETD_TLS_CA or caFile`;
-        throw refusalOf({ status: UNTRUSTED, detail });
-      }
+      if (error.code && error.code === sent.socket?.authorizationError) error.isUntrusted = true;
       if (!sent.reusedSocket) throw error;
       this.close(); // a firewall may have dropped the other idle connections too
       if (!["ECONNRESET", "EPIPE"].includes(error.code)) throw error;
@@ -339,6 +335,11 @@ class Cluster {
         throw cause;
       }
       this.#lastFailure = `${node.url.origin}: ${cause.message || cause.code}${node.source}`;
+      // After a first response the CA file is right, and the URL may lead to other nodes too.
+      if (cause.isUntrusted && this.#availableAt === -Infinity) {
+        const detail = `${this.#lastFailure}. Check TICKETD_TLS_CA or caFile`;
+        throw refusalOf({ status: UNTRUSTED, detail });
+      }
       throw new errors.Unavailable(this.#lastFailure, { cause });
     }
   }

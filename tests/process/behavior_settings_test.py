@@ -2,10 +2,11 @@
 # ctest: slow
 """The table of behavior: addresses, tokens, TLS and variables. See support/behavior.py."""
 
+import json
 import time
 
 from support import isolation
-from support.behavior import NEWEST, Rows, issued, refusal, row
+from support.behavior import NEWEST, Rows, issued, parameters_of, refusal, row
 from support.certificates import Authority
 from support.harness import main, wait_until
 from support.libraries import output_of
@@ -147,6 +148,27 @@ class Settings(SettingRows):
         self.assertEqual("7", take(self.client(*servers, self.serve_with_tls(ours), ca=ours.file)))
 
     @row()
+    def test_a_client_that_was_served_outlasts_a_bad_certificate_behind_its_only_url(self):
+        def choose_certificate(connection, *_):
+            connection.context = following.pop() if following else good
+
+        def grant(request):
+            return response(200, json.dumps({"name": "a", "number": "5", "text": "",
+                                             "owner": parameters_of(request).get("owner")}))
+        ours, following = self.authority(), []
+        good, expired = ours.server_context(), ours.server_context(ends=-0.5)
+        bad = [expired, ours.server_context("subjectAltName=DNS:other.example"),
+               self.authority("other").server_context()]
+        good.sni_callback = choose_certificate
+        good.num_tickets = 0  # a resumed session has no certificate
+        client = self.client(self.serve(issued, issued, grant, tls=good), ca=ours.file)
+        self.assertEqual("7", take(client))
+        following += bad
+        self.assertEqual(("7", []), (take(client), following))
+        following += bad
+        self.assertEqual((5, []), (client.lock("a", ttl=10).number, following))
+
+    @row()
     def test_a_timeout_may_be_as_long_as_the_language_can_say(self):
         server = self.serve(lambda request: time.sleep(0.1) or issued(request))
         infinite = ["Infinity"] if self.language in ("Python", "Node.js") else []
@@ -181,7 +203,7 @@ class Settings(SettingRows):
         self.assertEqual([HOST] * len(server.requests), asked_for)
         server.requests.clear()
         context = authority.server_context("subjectAltName=DNS:other.test,IP:127.0.0.1")
-        with self.fails(*UNTRUSTED, says=f"SSLHandshakeException.*{HOST}"):
+        with self.fails("unavailable", says=f"SSLHandshakeException.*{HOST}"):
             take(client)
         self.assertEqual([], server.requests)
 

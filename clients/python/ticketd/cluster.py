@@ -299,15 +299,16 @@ class Cluster:  # pylint: disable=too-many-instance-attributes
         node = self._nodes[index]
         try:
             reply = node.ask(request, min(timeout, self.timeout) + request.wait)
-        except ssl.SSLCertVerificationError as error:
-            raise Refusal({"status": UNTRUSTED, "detail": f"{node.url.geturl()}: {error}"
-                           f"{node.source}. Check TICKETD_TLS_CA or ca_file"}) from error
         except (Refusal, OSError, HTTPException) as error:
             if isinstance(error, Refusal) and error.status not in RETRIED_STATUSES and not (
                     request.may_be_redirected and error.status in REDIRECTS):
                 self._available_at = time.monotonic()
                 raise
             self._last_failure = failure = f"{node.url.geturl()}: {error}{node.source}"
+            # After a first response the CA file is right, and the URL may lead to other nodes too.
+            if isinstance(error, ssl.SSLCertVerificationError) and self._available_at == -math.inf:
+                raise Refusal({"status": UNTRUSTED,
+                               "detail": f"{failure}. Check TICKETD_TLS_CA or ca_file"}) from error
             raise Unavailable(failure) from error
         self._available_at = time.monotonic()
         return Reply(reply.json, reply.is_replayed, reply.sent, index)

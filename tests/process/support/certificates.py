@@ -69,10 +69,10 @@ class Authority:
                       "-startdate", first, "-enddate", last, "-out", file)
         return file, file.with_suffix(".key")
 
-    def server_context(self, names=NAMES):
+    def server_context(self, names=NAMES, ends=30):
         """Returns the TLS settings for a server in Python, with a new certificate."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(*self.issue("node", names=names))
+        context.load_cert_chain(*self.issue("node", ends=ends, names=names))
         return context
 
     def expired_copy(self):

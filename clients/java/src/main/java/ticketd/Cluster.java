@@ -78,6 +78,7 @@ public final class Cluster implements AutoCloseable {
   private final List<Node> nodes;
   private final Preference preference;
   private volatile long served = System.nanoTime();
+  private volatile boolean wasServed;
 
   /** Reads all settings from the variables that {@link Settings} lists. */
   public Cluster() {
@@ -182,7 +183,10 @@ public final class Cluster implements AutoCloseable {
     Refusal refusal = status == 200 ? null : node.refusalOf(response);
     boolean isRetried = Node.isOutage(status) && !refusal.isDecision()
         || request.mayBeRedirected && (status == 301 || status == 307 || status == 308);
-    if (!isRetried) served = System.nanoTime();
+    if (!isRetried) {
+      served = System.nanoTime();
+      wasServed = true;
+    }
     if (refusal != null) {
       throw !isRetried ? refusal : new Unavailable(node.url + ": " + refusal.getMessage() + source,
           refusal.is("") ? 0 : status, refusal.details());
@@ -203,7 +207,8 @@ public final class Cluster implements AutoCloseable {
           () -> target.exchange(request, Math.min(timeout, request.timeout) + request.wait));
     } catch (IOException e) {
       String text = target.url + ": " + e + source;
-      TicketdException failure = e.getCause() instanceof CertificateException
+      // After a first response the CA file is right, and the URL may lead to other nodes too.
+      TicketdException failure = e.getCause() instanceof CertificateException && !wasServed
           ? new Refusal(UNTRUSTED + " " + text + ". Check TICKETD_TLS_CA or caFile", UNTRUSTED,
               Map.of(), false)
           : new Unavailable(text);
