@@ -28,6 +28,10 @@ class Java(ProcessTest):
     def test_ids_and_renewals_go_on_after_the_application_has_filled_the_heap(self) -> None:
         self.run_case("fullHeap", "-Xmx32m", "-XX:+UseG1GC")
 
+    @tier("long")
+    def test_renewals_go_on_after_the_heap_has_stayed_full_for_seconds(self) -> None:
+        self.run_case("heapStaysFull", "-Xmx8m", "-XX:+UseSerialGC")
+
 
 @tier("long")
 class NewestJava(Java):

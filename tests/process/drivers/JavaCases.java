@@ -1,7 +1,9 @@
 // The cases of java_library_test.py. Each throws if it fails.
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.LinkedList;
 import java.util.Map;
@@ -20,6 +22,7 @@ import ticketd.Series;
 public class JavaCases {
   static final Cluster cluster = Cluster.builder().timeout(Duration.ofSeconds(60)).build();
   static final Duration TTL = Duration.ofSeconds(600);
+  static Object[] ballast;
 
   static void check(boolean condition, String claim) {
     if (!condition) throw new AssertionError(claim);
@@ -83,6 +86,12 @@ public class JavaCases {
       check(lock.isHeld() && signals.get() == 0, "no job can end the lock");
     }
     check(signals.get() == 1, "only the watch that was not canceled gets the signal");
+    var closed = new WeakReference<>(Lock.acquire(cluster, "watches", TTL));
+    closed.get().close(); // Its renewal has kept it until now.
+    for (int pauses = 0; pauses < 300 && usedBytes() > 0 && !closed.refersTo(null); pauses++) {
+      Thread.sleep(100);
+    }
+    check(closed.refersTo(null), "the cluster forgets a closed lock");
   }
 
   static void fillHeap() {
@@ -120,6 +129,22 @@ public class JavaCases {
         check(lock.isHeld(), "renewals go on");
       }
     }
+  }
+
+  /** A renewal is due while no thread can allocate, or load a class. */
+  static void heapStaysFull() throws Exception {
+    final var lock = Lock.acquire(cluster, "heap", Duration.ofSeconds(18));
+    final long began = System.nanoTime();
+    for (long end = began + SECONDS.toNanos(4); System.nanoTime() - end < 0; ) {
+      try {
+        while (true) ballast = new Object[] {ballast};
+      } catch (OutOfMemoryError e) {
+        continue;
+      }
+    }
+    ballast = null;
+    NANOSECONDS.sleep(began + SECONDS.toNanos(13) - System.nanoTime());
+    check(lock.isHeld(), "renewals go on");
   }
 
   /** Exits even if threads of the case still run. */

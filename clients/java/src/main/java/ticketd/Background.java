@@ -36,9 +36,7 @@ final class Background {
 
   /** Gives the task a thread immediately. */
   void run(Task task) {
-    pool.execute(() -> {
-      while (!tryToRun(task)) LockSupport.parkNanos(Cluster.MAX_PAUSE);
-    });
+    pool.execute(() -> runToEnd(task));
   }
 
   /** Waits while one of our threads does the work. An interrupt is passed on to that thread. */
@@ -70,14 +68,18 @@ final class Background {
     System.getLogger("ticketd").log(System.Logger.Level.WARNING, message);
   }
 
-  private static boolean tryToRun(Task task) {
-    try {
-      task.run();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (OutOfMemoryError e) {
-      return false;
+  /** Even the pause may need memory, because its first call loads a class. */
+  private static void runToEnd(Task task) {
+    for (boolean hasFailed = false; ; ) {
+      try {
+        if (hasFailed) LockSupport.parkNanos(Cluster.MAX_PAUSE);
+        task.run();
+        return;
+      } catch (InterruptedException e) {
+        return; // Nobody wants the result, and the pool clears the interrupt anyway.
+      } catch (OutOfMemoryError e) {
+        hasFailed = true;
+      }
     }
-    return true;
   }
 }
