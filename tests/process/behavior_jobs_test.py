@@ -5,7 +5,7 @@ import datetime
 import time
 from concurrent.futures import FIRST_COMPLETED, wait
 
-from support.behavior import NAME, row
+from support.behavior import NAME, parameters_of, row
 from support.harness import main, wait_until
 from support.lock_rows import LockRows
 from support.pace import assert_holds
@@ -50,6 +50,16 @@ class Jobs(LockRows):
             self.assertEqual([str(lock.number), shown["owner"], "é &+", str(since)],
                              self.client().holder(NAME))
             lock.release()
+
+    @row()
+    def test_a_watch_lets_the_node_wait_for_a_change(self) -> None:
+        self.occupy()
+        reads: list[dict[str, str]] = []
+        self.relay.before = lambda request: reads.append(parameters_of(request))
+        self.client(self.relay).begin("watch", NAME)
+        wait_until(lambda: len(reads) >= 2, "a second read")
+        self.assertEqual(self.shown()["number"], reads[1].get("number"))
+        self.assertGreaterEqual(int(reads[1].get("wait_ms", 0)), 1000)
 
     @row()
     def test_closing_ends_waiters_threads_and_renewals_and_leaves_the_release_to_you(self) -> None:

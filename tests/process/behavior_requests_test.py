@@ -74,6 +74,8 @@ class Retries(RequestRows):
             series = self.series(silent, other, timeout=2)
             self.assertEqual(("7", "7"), (series.take("a"), series.take("a")))
             self.assertEqual((2, 1), (len(silent.requests), len(other.requests)))
+            # An idle connection is closed after 30 s anyway.
+            self.assertLess(other.requests[0].time - silent.requests[1].time, 20)
 
     @row(also=NEWEST)
     def test_a_response_that_drips_times_out(self):

@@ -3,6 +3,7 @@
 
 import asyncio
 import contextlib
+import gc
 import itertools
 import json
 import os
@@ -11,6 +12,7 @@ import socket
 import sys
 import threading
 import time
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
@@ -81,6 +83,24 @@ class Locks(ProcessTest):
         with mock.patch("ticketd.locks.MAX_RENEWAL_SECONDS", 10_000):
             self.assertTrue(in_fork(wait_for_signal))
         self.assertIsNone(self.client.holder("a"))
+
+    def test_closing_wakes_a_waiter_before_its_next_poll(self):
+        silent = ScriptedServer(self, [lambda _: is_over.wait() and ""])
+        client, is_over = ticketd.Client(silent.url, timeout=1), threading.Event()
+        with mock.patch.multiple("ticketd.locks", POLL_SECONDS=10_000, PLACE_SECONDS=10_000), \
+                ThreadPoolExecutor() as pool:
+            waiter = pool.submit(client.lock("a", wait=60).acquire)
+            self.addCleanup(is_over.set)
+            wait_until(lambda: silent.requests, "a poll")
+            time.sleep(2 * ticketd.locks.SLOT_SECONDS)  # until then, the waiter looks by itself
+            client.close()
+            self.assertRaises(errors.Closed, waiter.result, 30)
+
+    def test_a_client_forgets_a_released_lock(self):
+        with self.client.lock("a") as lock:
+            lost = weakref.ref(lock.lost)
+        del lock
+        wait_until(lambda: gc.collect() >= 0 and lost() is None, "the collection of the lock")
 
     def test_a_release_by_another_thread_ends_the_wait(self):
         with self.client.lock("a"), ThreadPoolExecutor() as pool:
