@@ -11,6 +11,9 @@ namespace ticketd::timestamp {
 using services::Reason;
 using services::Refusal;
 
+/// No event announces that the clock has jumped ahead, so waiting takes look at it this often.
+constexpr raft::Micros kBetweenClockReads = 1'000;
+
 void Issuer::take(std::uint64_t count, raft::Micros timeout, Reply reply) {
   const raft::Term term = host_.term();
   if (const auto refusal = refusal_in(term)) return reply(*refusal);
@@ -114,7 +117,8 @@ std::optional<raft::Time> Issuer::next_deadline() const {
   if (takes_.empty()) return std::nullopt;
   const Take& first = takes_.front();
   if (first.last <= memory_->limit()) return first.deadline;  // it waits for an entry
-  return std::min(first.deadline, memory_->paced_at + (first.last - memory_->limit()) + 1);
+  const raft::Micros wait = std::min(first.last - memory_->limit() + 1, kBetweenClockReads);
+  return std::min(first.deadline, memory_->paced_at + wait);
 }
 
 void Issuer::applied(const Raise& raise) {

@@ -40,8 +40,7 @@ class Issuer {
   void take(std::uint64_t count, raft::Micros timeout, Reply reply);
   /// Call this if the service may propose. Raises the bound if that is due.
   void lead();
-  /// Answers the takes whose numbers may leave. Call this at next_deadline(), and when the leader
-  /// has changed.
+  /// Answers the takes whose numbers may leave. Call this whenever the service runs.
   void answer_due();
   std::optional<raft::Time> next_deadline() const;
 

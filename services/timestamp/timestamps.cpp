@@ -130,7 +130,7 @@ void Timestamps::start(services::Host& host) {
 /// Only the bound needs an entry, so requests go on while the disk is busy.
 services::Wakeup Timestamps::run(const services::Turn& turn) {
   send_batches();
-  if (const auto due = issuer_->next_deadline(); due && *due <= turn.now) issuer_->answer_due();
+  issuer_->answer_due();
   if (turn.may_propose) issuer_->lead();
   return services::Wakeup().by(issuer_->next_deadline());
 }

@@ -46,7 +46,6 @@ class Timestamps final : public services::Service, public Api {
   services::Wakeup run(const services::Turn& turn) override;
   void applied(services::LogPosition place, const services::Command& command) override;
   void replaced(raft::Index /*index*/) override { issuer_->replaced(); }
-  void leader_changed(services::Leadership /*leadership*/) override { issuer_->answer_due(); }
   void fenced(const std::string& why) override { issuer_->forget({services::Reason::kBusy, why}); }
   bool is_idle() const override { return batches_.empty() && issuer_->holds_nothing(); }
   void close() override;

@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(Elected, "a term's timestamps begin two seconds ahead, and wai
   CHECK(take(10).empty());
   CHECK(relative_bound() == 2'050'000);
   CHECK(turn().time == steady + 11);
-  pass(10);
+  pass(9);
   CHECK(answers.next().empty());
   pass(1);
   CHECK(answers.next() == "2000001+10");
@@ -137,8 +137,8 @@ TEST_CASE_FIXTURE(Issuing, "under load the bound is raised once a second, before
 TEST_CASE_FIXTURE(Elected, "at a million timestamps a second, the bound is raised every 25 ms") {
   for (int i = 0; i < 1'000; ++i) {
     REQUIRE(take(kCountMax).empty());
-    pass(i == 0 ? kCountMax + 1 : kCountMax);
-    REQUIRE(answers.next() == std::to_string(wall_us - kStartUs + kLeadUs - 1'000) + "+1000");
+    pass(kCountMax);
+    REQUIRE(answers.next() == std::to_string(wall_us - kStartUs + kLeadUs - 999) + "+1000");
   }
   commit();
   CHECK(store.position().index == raft::Index(41));
@@ -153,7 +153,19 @@ TEST_CASE_FIXTURE(Elected,
   ask(100, 201);
   confirm();
   commit();
-  pass(101);
+  pass(100);
+  CHECK(answers.next() == "2000001+100");
+}
+
+TEST_CASE_FIXTURE(Elected, "a take leaves at its alarm, whatever has moved the pace since") {
+  CHECK(take(100).empty());
+  const raft::Micros wait = turn().time - steady;
+  steady = steady + wait;
+  wall_us += wait;
+  ask(kCountMax, 1);
+  confirm();
+  CHECK(answers.next() == "busy");
+  turn();
   CHECK(answers.next() == "2000001+100");
 }
 
