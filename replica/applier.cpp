@@ -61,7 +61,10 @@ void Applier::begin_save(const raft::Entries& saved) {
 
 void Applier::end_save() {
   is_saving_little_ = false;
-  if (after_save_) loop_.defer(std::exchange(after_save_, {}));
+  if (!after_save_) return;
+  // Wait twice, because a busy loop sends the acknowledgment only in its next round.
+  loop_.defer(
+      lifetime_.guard([this, next = std::exchange(after_save_, {})] { loop_.defer(next); }));
 }
 
 void Applier::begin_install() {

@@ -21,11 +21,13 @@ void AsioLoop::set_alarm(raft::Time when) {
 void AsioLoop::arm() {
   armed_ = *wanted_;
   timer_.expires_at(std::chrono::steady_clock::time_point(std::chrono::microseconds(armed_->value)));
-  timer_.async_wait([this](asio::error_code error) {
+  timer_.async_wait([this, armed = *armed_](asio::error_code error) {
     if (error) return;  // the timer was set to an earlier time, or destroyed
     armed_.reset();
     if (!wanted_) return;
-    if (now() < *wanted_) return arm();
+    // Even if that time has passed: a flush may have come between this call and the last look at
+    // the sockets.
+    if (*wanted_ > armed) return arm();
     wanted_.reset();
     io::Rounds::of(context_).run(handler_);
   });

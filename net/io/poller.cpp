@@ -91,10 +91,7 @@ void Poller::take_events() {
     const int count = epoll_wait(epoll_, events_.data(), static_cast<int>(events_.size()), 0);
     ENSURE_GE(count, 0);
     for (const epoll_event& event : std::span(events_).first(static_cast<std::size_t>(count))) {
-      if (Slot* slot = find(event.data.u64)) {
-        slot->events |= event.events;
-        slot->set->notify_later(event.data.u64);
-      }
+      if (const Slot* slot = find(event.data.u64)) slot->set->enqueue(event.data.u64, event.events);
     }
     // A child process may keep closed sockets registered for a moment.
     may_have_more = std::cmp_equal(count, events_.size());

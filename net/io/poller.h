@@ -29,9 +29,10 @@ class Poller final : public asio::execution_context::service {
     ReadySet* set = nullptr;
     ReadySet::Member* member = nullptr;
     std::uint32_t generation = 0;
-    /// The events that the member has not been told of.
+    /// The events that the member has not been told of. Unless this is 0, the socket is queued.
     std::uint32_t events = 0;
-    bool is_queued = false;
+    /// True from ReadySet::notify_later() until the member is called.
+    bool is_later = false;
     bool is_urgent = false;
   };
 

@@ -14,7 +14,10 @@ Result<std::shared_ptr<ReadySet>> ReadySet::open(asio::io_context& loop) {
 }
 
 ReadySet::ReadySet(asio::io_context& loop, Poller& poller)
-    : loop_(loop), poller_(poller), task_(loop, [this] { notify_members(); }) {}
+    : loop_(loop),
+      poller_(poller),
+      events_task_(loop, [this] { report_events(); }),
+      later_task_(loop, [this] { notify_waiting(); }) {}
 
 bool ReadySet::add(int socket, Member& member, Handle& handle) {
   return poller_.add(socket, *this, member, handle);
@@ -27,9 +30,19 @@ void ReadySet::watch_writable(int socket, Handle handle, bool reports) {
 void ReadySet::set_urgent(Handle handle, bool urgent) { poller_.find(handle)->is_urgent = urgent; }
 
 void ReadySet::notify_later(Handle handle) {
-  Poller::Slot& slot = *poller_.find(handle);
-  if (!std::exchange(slot.is_queued, true)) (slot.is_urgent ? urgent_ : others_).push_back(handle);
-  if (is_started_) task_.schedule();
+  if (!std::exchange(poller_.find(handle)->is_later, true)) later_.push_back(handle);
+  later_task_.schedule();
+}
+
+void ReadySet::notify_waiting() {
+  const std::shared_ptr<ReadySet> self = shared_from_this();  // a member may release this set
+  for (std::size_t count = later_.size(); count > 0; --count) {
+    Poller::Slot* slot = poller_.find(later_.front());
+    later_.pop_front();
+    if (slot == nullptr) continue;
+    slot->is_later = false;
+    slot->member->ready(false, false, false);
+  }
 }
 
 void ReadySet::remove(Handle handle) { poller_.remove(handle); }
@@ -37,30 +50,35 @@ void ReadySet::remove(Handle handle) { poller_.remove(handle); }
 void ReadySet::start() {
   if (std::exchange(is_started_, true)) return;
   poller_.start();
-  task_.schedule();
+  events_task_.schedule();
 }
 
 void ReadySet::stop() {
   if (!std::exchange(is_started_, false)) return;
   poller_.stop();
-  task_.cancel();
+  events_task_.cancel();
 }
 
-void ReadySet::notify_members() {
-  const std::shared_ptr<ReadySet> self = shared_from_this();  // a member may release this set
+void ReadySet::enqueue(Handle handle, std::uint32_t events) {
+  Poller::Slot* slot = poller_.find(handle);
+  if (slot->events == 0) (slot->is_urgent ? urgent_ : others_).push_back(handle);
+  slot->events |= events;
+  if (is_started_) events_task_.schedule();
+}
+
+void ReadySet::report_events() {
+  const std::shared_ptr<ReadySet> self = shared_from_this();
   read_clock();
-  const std::size_t others = std::min(others_.size(), kOthersAtOnce);
-  notify_first(urgent_, urgent_.size());
-  notify_first(others_, others);
-  if (is_started_ && !others_.empty()) task_.schedule();
+  report_first(urgent_, urgent_.size());
+  report_first(others_, std::min(others_.size(), kOthersAtOnce));
+  if (is_started_ && !others_.empty()) events_task_.schedule();
 }
 
-void ReadySet::notify_first(std::deque<Handle>& queue, std::size_t count) {
+void ReadySet::report_first(std::deque<Handle>& queue, std::size_t count) {
   for (; count > 0; --count) {
     Poller::Slot* slot = poller_.find(queue.front());
     queue.pop_front();
     if (slot == nullptr) continue;
-    slot->is_queued = false;
     const std::uint32_t seen = std::exchange(slot->events, 0);
     const bool broken = (seen & (EPOLLHUP | EPOLLERR)) != 0;
     // EPOLLRDHUP only means that the client has stopped sending, so it makes the socket readable

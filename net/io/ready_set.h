@@ -55,7 +55,7 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   void watch_writable(int socket, Handle handle, bool reports);
   /// Keeps a socket from waiting behind thousands of others.
   void set_urgent(Handle handle, bool urgent);
-  /// Calls Member::ready() soon, even if the socket has no event.
+  /// Calls Member::ready() with no flag set, after the tasks that are already waiting.
   void notify_later(Handle handle);
   /// May be called before or after closing the socket.
   void remove(Handle handle);
@@ -70,18 +70,25 @@ class ReadySet : public std::enable_shared_from_this<ReadySet> {
   void stop();
 
  private:
+  friend class Poller;
   /// Maximum number of sockets that are served before other work, apart from urgent ones.
   static constexpr std::size_t kOthersAtOnce = 128;
 
-  void notify_members();
-  void notify_first(std::deque<Handle>& queue, std::size_t count);
+  /// Called by the Poller.
+  void enqueue(Handle handle, std::uint32_t events);
+  void report_events();
+  void report_first(std::deque<Handle>& queue, std::size_t count);
+  void notify_waiting();
 
   asio::io_context& loop_;
   Poller& poller_;
-  Task task_;
+  /// Separate tasks, so that reading cannot use up the runs that sending needs.
+  Task events_task_, later_task_;
   bool is_started_ = false;
-  /// The sockets whose members are to be notified, in order. Some may have been removed since.
+  /// The sockets that have events, in order. Some may have been removed since.
   std::deque<Handle> urgent_, others_;
+  /// The sockets that wait for notify_later().
+  std::deque<Handle> later_;
   std::chrono::steady_clock::time_point time_ = std::chrono::steady_clock::now();
 };
 

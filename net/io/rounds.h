@@ -14,8 +14,9 @@ class Task;
 /// request is read, proposed, sent and flushed without a system call in between. With asio::post(),
 /// each of these steps would wait for another epoll_wait().
 ///
-/// A task runs at most twice in a round: once before a flush, and once after it. Further runs wait
-/// until the loop has looked at its sockets and timers, so that no task can keep them out.
+/// A task runs at most twice in a round, which allows for a turn before a flush, and one after it.
+/// Further runs wait until the loop has looked at its sockets and timers, so that no task can keep
+/// them out.
 ///
 /// Each io_context has one such object. Use only on the event loop's thread.
 class Rounds final : public asio::execution_context::service {

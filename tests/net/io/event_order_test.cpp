@@ -35,7 +35,6 @@ class Source final : public ReadySet::Member {
   }
 
   void signal() const { CHECK(eventfd_write(descriptor_, 1) == 0); }
-  void notify_later() const { set_.notify_later(handle_); }
   void make_urgent() { set_.set_urgent(handle_, true); }
 
  private:
@@ -108,9 +107,14 @@ TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer after a pause in a
 
 TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer, even if its set has postponed work") {
   const Source heartbeat(*set, note("socket"));
+  const std::shared_ptr<ReadySet> other_set = *ReadySet::open(loop);
+  other_set->start();
   loop.poll();
   asio::post(loop, [&] {
-    asio::post(loop, [&] { heartbeat.notify_later(); });
+    asio::post(loop, [&] {
+      set->stop();
+      set->start();  // schedules the set's task outside of a round
+    });
     start_timer();
     std::this_thread::sleep_until(timer.expiry());
     heartbeat.signal();
