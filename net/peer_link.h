@@ -165,7 +165,7 @@ class PeerLink : public ConnectionHandler, public std::enable_shared_from_this<P
   State state_ = State::kRest;
   /// Deadline of the current step of the attempt.
   Clock::time_point deadline_;
-  /// The time limit of the last handshake, and what the next one needs at least.
+  /// The time limit of the last handshake, and the minimum for the next one.
   Clock::duration handshake_time_{}, next_handshake_time_{};
   /// Number of the current attempt. Late callbacks of earlier attempts are ignored.
   std::uint64_t attempt_ = 0;

@@ -70,7 +70,7 @@ struct FollowerStatus {
   std::optional<Micros> last_heard;
 };
 
-/// Who leads, and who the members are. This changes rarely, and never by an ordinary entry.
+/// A node's leader and membership. They change rarely, and never by an ordinary entry.
 struct Standing {
   Role role = Role::kFollower;
   Term term;

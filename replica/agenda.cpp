@@ -71,7 +71,7 @@ void Agenda::check_skipped(bool may_propose, raft::Index applied) {
     expect(!item.is_woken, "has begun work");
     expect(item.service->request_counts().waiting == waiting, "has had answers to give");
     expect(wakeup.time >= item.wakeup.time, "has an earlier deadline");
-    expect(wakeup.index >= item.wakeup.index, "waits for an earlier entry");
+    expect(wakeup.index >= item.wakeup.index, "has an earlier index");
   }
 }
 

@@ -138,7 +138,7 @@ struct Context {
   net::Transport& transport;
   /// Ends the replica with a message for the log. Only the first call has an effect.
   std::function<void(End, const std::string&)> end;
-  /// Schedules a turn that looks at these parts. Call this when one of them has news or an earlier
+  /// Schedules a turn that runs these parts. Call this when one of them has news or an earlier
   /// deadline.
   std::function<void()> wake;
   /// Time at which the replica was created.

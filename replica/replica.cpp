@@ -85,7 +85,8 @@ void Replica::start() {
 // --- One turn ------------------------------------------------------------------------------------
 
 void Replica::schedule_turn() {
-  if (!lifetime_.has_ended() && !std::exchange(is_turn_scheduled_, true)) context_.loop.defer_turn();
+  if (lifetime_.has_ended() || std::exchange(is_turn_scheduled_, true)) return;
+  context_.loop.defer_turn();
 }
 
 void Replica::turn() {

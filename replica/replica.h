@@ -167,7 +167,7 @@ class Replica final : public services::Host, public net::TransportEvents, privat
   bool holds_nothing() const;
 
  private:
-  /// What the services may begin.
+  /// The kinds of work that the services may begin.
   enum class Allowed { kNothing, kReads, kEntries };
 
   // The steps of one turn of the event loop

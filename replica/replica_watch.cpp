@@ -1,4 +1,4 @@
-// The functions of Replica that watch the cluster. A request in a steady cluster enters none of them.
+// The functions of Replica that watch the cluster. In a steady cluster, no request enters them.
 
 #include <algorithm>
 #include <utility>
@@ -84,7 +84,7 @@ void Replica::follow_leader(raft::Term term_before) {
   health_.leader_changed();
   leader_calls_.leader_changed();
   log_role();
-  const services::Leadership leadership = leads() ? kHere : standing_.leader ? kElsewhere : kNowhere;
+  const auto leadership = leads() ? kHere : standing_.leader ? kElsewhere : kNowhere;
   tell_services([leadership](services::Service& service) { service.leader_changed(leadership); });
   if (leads()) return;
   round_trips_.forget_sent();

@@ -25,8 +25,8 @@ void AsioLoop::arm() {
     if (error) return;  // the timer was set to an earlier time, or destroyed
     armed_.reset();
     if (!wanted_) return;
-    // Even if that time has passed: a flush may have come between this call and the last look at
-    // the sockets.
+    // Wait again even if that time has passed. The sockets must come first, and a flush may have
+    // run since they were polled.
     if (*wanted_ > armed) return arm();
     wanted_.reset();
     io::Rounds::of(context_).run(handler_);

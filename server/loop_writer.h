@@ -78,7 +78,7 @@ class LoopWriter final : public store::Executor {
   const Limits limits_;
   io::Rounds& rounds_;
   io::Task task_;
-  /// What the running job has passed to post_to().
+  /// The callbacks that the running job has passed to post_to().
   std::vector<Job> completions_;
   int timer_ = -1;
   /// timer_ fires at this time or shortly after. Use only in run_first_job().

@@ -152,10 +152,10 @@ class Service {
   /// Called once, before any function below. `host` stays valid until close() has returned.
   virtual void start(Host& host) = 0;
 
-  /// Does the work that is due, such as proposing the queued requests, and ending those that have
-  /// timed out. Called only after Host::wake(), after news, and as the last result has asked. So the
-  /// service must call Host::wake() whenever other code gives it work or an earlier deadline. The
-  /// simulator checks that any further call would find nothing to do.
+  /// Does the work that is due, such as proposing queued requests and ending late ones. Called only
+  /// after Host::wake(), after news, and when the last Wakeup is due. So the service must call
+  /// Host::wake() whenever other code gives it work or an earlier deadline. The simulator checks
+  /// that any further call would find nothing to do.
   virtual Wakeup run(const Turn& turn) = 0;
 
   // --- News. A call of run() follows -------------------------------------------------------------

@@ -98,10 +98,10 @@ void JournaledDisk::write_waiting_save() {
   writing_.done = std::move(waiting.done);
   writing_.sequence = journal_.last_sequence();
   remember(std::move(waiting.save));
-  // Each system call of a save protects data. Beside the record's pwrite() and fdatasync(), a second
-  // pwrite() leaves the receipt, without which a damaged record would pass for an unfinished one. It
-  // must follow the flush, and precede the acknowledgment. Every 2 ms, statx() checks that the
-  // journal was not deleted. Every 5 ms, timerfd_settime() renews the alarm for a hung disk.
+  // Each system call of a save protects data. Beside the record's pwrite() and fdatasync(), a
+  // second pwrite() leaves the receipt, without which a damaged record would pass for an unfinished
+  // one. It must follow the flush, and precede the acknowledgment. Every 2 ms, statx() checks that
+  // the journal was not deleted. Every 5 ms, timerfd_settime() renews the alarm for a hung disk.
   auto job = [this, flush] {
     journal_.write(writing_.placed);
     if (flush) writing_.flush_time = this->flush();

@@ -13,8 +13,8 @@ namespace ticketd::io {
 /// calls epoll_ctl() each time, because its caller may have left data unread. An epoll instance
 /// cannot be read, so this class is the missing operation: a wait that begins like a read.
 ///
-/// This is the only use of asio::detail. tests/net/io/event_order_test.cpp checks what it relies on.
-/// The object must live until its io_context has shut down. Use only on the event loop's thread.
+/// This is the only use of asio::detail. tests/net/io/event_order_test.cpp checks what it relies
+/// on. The object must live until its io_context has shut down. Use only on the loop's thread.
 class EdgeWait final : private asio::detail::reactor_op {
  public:
   /// `on_edge` must take all events of the descriptor, and may find none.

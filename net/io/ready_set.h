@@ -16,11 +16,11 @@ class Poller;
 
 /// Waits for the sockets of one port, through the loop's Poller. Asio would make an extra system
 /// call per request, either to register the socket again or for a read that finds nothing. This
-/// class registers each socket once, and reports only changes (edge-triggered). A read that does not
-/// fill the buffer has emptied the socket, so no second read is needed.
+/// class registers each socket once, and reports only changes (edge-triggered). A read that does
+/// not fill the buffer has emptied the socket, so no second read is needed.
 ///
 /// Each server and the transport have their own set, with its own queue of ready sockets. So
-/// members never wait behind clients, nor the clients of one port behind those of another.
+/// members never wait behind clients, and a busy port does not hold up the others.
 ///
 /// Use only on the event loop's thread.
 class ReadySet : public std::enable_shared_from_this<ReadySet> {

@@ -15,7 +15,7 @@ class Task;
 /// each of these steps would wait for another epoll_wait().
 ///
 /// A task runs at most twice in a round, which allows for a turn before a flush, and one after it.
-/// Further runs wait until the loop has looked at its sockets and timers, so that no task can keep
+/// Further runs wait until the loop has polled its sockets and timers, so that no task can keep
 /// them out.
 ///
 /// Each io_context has one such object. Use only on the event loop's thread.
@@ -53,7 +53,7 @@ class Rounds final : public asio::execution_context::service {
   std::uint64_t round_ = 0;
   bool is_running_ = false;
   bool is_posted_ = false;
-  /// The tasks of this round, and those of a later round that has been posted.
+  /// The tasks for this round, and the tasks for a later round that has been posted.
   std::vector<Task*> due_, postponed_;
 };
 

@@ -11,7 +11,7 @@ namespace ticketd::timestamp {
 using services::Reason;
 using services::Refusal;
 
-/// No event announces that the clock has jumped ahead, so waiting takes look at it this often.
+/// No event announces that the clock has jumped ahead, so waiting takes read it this often.
 constexpr raft::Micros kBetweenClockReads = 1'000;
 
 void Issuer::take(std::uint64_t count, raft::Micros timeout, Reply reply) {

@@ -105,7 +105,7 @@ TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer after a pause in a
   CHECK(events == std::vector<std::string>{"socket", "timer"});
 }
 
-TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer, even if its set has postponed work") {
+TEST_CASE_FIXTURE(RunningLoop, "a socket comes before a timer, even if its set was postponed") {
   const Source heartbeat(*set, note("socket"));
   const std::shared_ptr<ReadySet> other_set = *ReadySet::open(loop);
   other_set->start();
