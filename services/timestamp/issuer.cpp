@@ -87,7 +87,10 @@ void Issuer::answer_due() {
   const std::uint64_t clock = read_clock();
   const std::uint64_t due = std::min(memory_->next - 1, memory_->limit());
   const std::uint64_t wanted = std::max(clock + kLeadUs, due + kStepUs);
-  if (due + kLeadUs / 2 > memory_->proposed && wanted >= memory_->proposed + kStepUs / 2) {
+  // If all takes wait for raises that are under way, applied() comes back here.
+  const bool is_raising = takes_.front().last > bound_ && takes_.back().last <= memory_->proposed;
+  if (!is_raising && due + kLeadUs / 2 > memory_->proposed &&
+      wanted >= memory_->proposed + kStepUs / 2) {
     if (std::exchange(wanted_, wanted) == 0) host_.wake(kServiceNumber);
   }
   // A reply may lead to another take.
@@ -116,8 +119,10 @@ void Issuer::lead() {
 std::optional<raft::Time> Issuer::next_deadline() const {
   if (takes_.empty()) return std::nullopt;
   const Take& first = takes_.front();
-  if (first.last <= memory_->limit()) return first.deadline;  // it waits for an entry
-  const raft::Micros wait = std::min(first.last - memory_->limit() + 1, kBetweenClockReads);
+  const std::uint64_t limit = memory_->limit();
+  if (takes_.back().last <= limit) return first.deadline;  // all wait for an entry
+  raft::Micros wait = kBetweenClockReads;
+  if (first.last > limit) wait = std::min(wait, first.last - limit + 1);
   return std::min(first.deadline, memory_->paced_at + wait);
 }
 
