@@ -289,6 +289,7 @@ void Fence::tick() {
 }
 
 bool Fence::advance() {
+  if (next_sharing_ == raft::Time()) share_old_addresses();  // tick() repeats it
   const bool has_progress = search_.advance();
   return std::exchange(has_news_, false) || has_progress;
 }
