@@ -61,8 +61,7 @@ void Agenda::check_skipped(bool may_propose, raft::Index applied) {
   const raft::Time now = loop_.now();
   for (const Item& item : items_) {
     const auto expect = [&item](bool holds, const char* what) {
-      ENSURE_MSG(holds, formatted("the service '{}' was skipped, but {}",
-                                  static_cast<char>(item.number), what));
+      ENSURE_MSG(holds, formatted("service {} was skipped, but {}", unsigned{item.number}, what));
     };
     expect(!item.has_work(false, applied), "was due");
     if (item.has_work(may_propose, applied) || item.wakeup.time <= now + kRunAgain) continue;

@@ -45,7 +45,7 @@ void Replica::follow_changes() {
       standing_.committed_configuration != before.committed_configuration) {
     peers_.configured();
     callbacks_.configured();
-    report_.send();  // a new member needs our clock
+    report_.send();      // a new member needs our clock
     agenda_.wake_all();  // the cluster may have opened
     schedule_turn();
   }
@@ -154,7 +154,8 @@ void Replica::check_skipped_work() {
              "the watchers have missed a change");
   ENSURE_MSG(watchers_deadline() >= watch_at_, "a watcher has an earlier deadline");
   if (is_steady_) {
-    ENSURE_MSG(can_watchers_rest(), "the watchers rest, although something waits for them");
+    ENSURE_MSG(can_watchers_rest() && waits_.holds_nothing() && !leader_calls_.is_searching(),
+               "the watchers rest, although something waits for them");
     ENSURE_MSG(!leads() || look_for_obstacles() == allowed_while_steady(),
                "the watchers have missed an obstacle");
   }

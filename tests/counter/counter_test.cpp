@@ -75,6 +75,19 @@ TEST_CASE("after a lost reply, a read is repeated, but a change that is not idem
   }
 }
 
+TEST_CASE("a request is refused as soon as another service's entry has taken its place") {
+  tree::Alone host;
+  Counter counter;
+  counter.start(host);
+  std::optional<services::LeaderReply> answer;
+  counter.serve(encode_number(5), host.timeout(), [&](auto given) { answer = std::move(given); });
+  REQUIRE(counter.run({host.now(), true}).index == raft::Index(1));
+  host.writable_state().apply(raft::Index(1), raft::Term(2), nullptr);
+  CHECK(counter.run({host.now()}).index == services::Wakeup().index);
+  REQUIRE(answer);
+  CHECK(std::holds_alternative<services::Refusal>(*answer));
+}
+
 TEST_CASE("a request that has timed out is not proposed, even before its alarm has fired") {
   struct Host : tree::Alone {
     raft::Time now() override { return time; }

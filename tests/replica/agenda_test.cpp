@@ -97,6 +97,17 @@ TEST_CASE_FIXTURE(WithBystanders, "a service that could not propose runs again w
   CHECK(bystanders[1].runs[1].may_propose);
 }
 
+TEST_CASE_FIXTURE(WithBystanders, "after a long pause nothing is proposed, even before the alarm") {
+  freeze(2);
+  freeze(3);
+  at(1).loop->alarm_delay = 60 * kSecond;
+  world.run_for(20 * kSecond);
+  REQUIRE(at(1).replica->node().ready_to_serve());
+  at(1).replica->wake('b');
+  REQUIRE(world.run_until([&] { return !bystanders[1].runs.empty(); }));
+  CHECK_FALSE(bystanders[1].runs[0].may_propose);
+}
+
 TEST_CASE_FIXTURE(WithBystanders, "the check after a turn notices a service that forgot to wake") {
   ask_for({}, 1);
   at(1).replica->check_skipped_work();

@@ -142,6 +142,25 @@ TEST_CASE_FIXTURE(RunningLoop, "one handler serves the sockets of all sets, and 
   }
 }
 
+TEST_CASE_FIXTURE(RunningLoop, "while a socket's task blocks, another thread gets the next events") {
+  const Source heartbeat(*set, note("heartbeat"));
+  const auto block = [&] {
+    Rounds::of(loop).pause();
+    heartbeat.signal();
+    std::thread([&] {
+      while (events.empty() && loop.run_one_for(std::chrono::seconds(10)) == 1) continue;
+    }).join();
+    Rounds::of(loop).resume();
+    events.emplace_back("flushed");
+  };
+  Task flush(loop, block, Task::Place::kLast);
+  const Source request(*set, [&] { flush.schedule(); });
+  loop.poll();
+  request.signal();
+  run_until_there_are(1);
+  CHECK(events == std::vector<std::string>{"heartbeat", "flushed"});
+}
+
 TEST_CASE_FIXTURE(RunningLoop, "the sockets of one set do not wait behind a crowd in another") {
   const std::shared_ptr<ReadySet> other_set = *ReadySet::open(loop);
   other_set->start();

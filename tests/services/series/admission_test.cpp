@@ -25,7 +25,12 @@ struct Admission : tree::Alone {
   Admission() { series.start(*this); }
   std::string why_closed() const override { return obstacle; }
   void confirm_read(std::function<void(bool)> done) override { reads.push_back(std::move(done)); }
+  Result<services::LogPosition> propose(std::string command) override {
+    if (std::exchange(is_overtaken, false)) apply_other_entry();
+    return Alone::propose(std::move(command));
+  }
 
+  void apply_other_entry() { writable_state().apply(state().position().index + 1, term(), nullptr); }
   void send(const std::string& call, std::size_t times = 1) {
     for (unanswered += times; times > 0; --times) {
       REQUIRE(series.serve(call, timeout(),
@@ -48,6 +53,8 @@ struct Admission : tree::Alone {
 
   Series series{{}};
   std::string obstacle;
+  /// Puts another service's entry before the next proposal.
+  bool is_overtaken = false;
   std::vector<std::function<void(bool)>> reads;
   std::size_t unanswered = 0;
 };
@@ -102,18 +109,19 @@ TEST_CASE_FIXTURE(Admission,
   std::string call;  // weighs a little less than 128 KiB
   SUBCASE("many takes") { call = batch_call(3'500); }
   SUBCASE("many bytes") { call = batch_call(420, 255); }
-  for (const std::string before : {"nothing", "a take", "batches", "another service", "a read"}) {
+  for (const std::string before :
+       {"nothing", "a take", "batches", "another service", "both", "a read"}) {
     CAPTURE(before);
     pass(BulkGate::kSharedFor);
     if (before == "a take") send(encode(Take{"s", "r"}));
-    if (before == "batches") send(call, 2);
-    if (before == "another service") {
-      writable_state().apply(state().position().index + 1, term(), nullptr);
-    }
+    is_overtaken = before == "both";
+    if (before == "batches" || before == "both") send(call, 2);
+    if (before == "another service") apply_other_entry();
     if (before == "a read") send(encode(List{}));
     serve_all();
     send(call, 9);
-    CHECK(admit() == (before == "a take" || before == "another service" ? 1 : 8));
+    const bool yields = before == "a take" || before == "another service" || before == "both";
+    CHECK(admit() == (yields ? 1 : 8));
     serve_all();
     REQUIRE(series.holds_nothing());
   }

@@ -91,6 +91,24 @@ TEST_CASE("the leader closes a session at once, or step by step if it has many e
   }
 }
 
+TEST_CASE("a sync ends with the entry that it waits for, even if that is another service's") {
+  struct Behind : Alone {
+    void ask_leader(const services::StateMachine&, std::string, raft::Micros, bool,
+                    std::function<void(services::LeaderReply)> done) override {
+      done(std::string("1"));
+    }
+  } host;
+  Tree tree({.random = [] { return 7; }, .wall_clock_ms = [] { return kNowMs; }});
+  tree.start(host);
+  bool is_synced = false;
+  tree.sync([&](bool is_done) { is_synced = is_done; });
+  REQUIRE(tree.run({host.now()}).index == raft::Index(1));
+  CHECK_FALSE(is_synced);
+  host.writable_state().apply(raft::Index(1), raft::Term(1), nullptr);
+  tree.run({host.now()});
+  CHECK(is_synced);
+}
+
 TEST_CASE("commits are announced only while another member has clients") {
   for (const bool has_clients : {false, true}) {
     Used used;

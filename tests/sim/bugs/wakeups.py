@@ -28,8 +28,8 @@ BUGS = (
         Edit("replica/replica.cpp", "node_.standing() != standing_ || ", ""),),
         mix("transfers")),
     Bug("watchers-rest-on-a-wait", "a change of members is confirmed only with the next report", (
-        Edit("replica/replica_watch.cpp", " && waits_.holds_nothing()", ""),),
+        Edit("replica/replica_watch.cpp", "format() && waits_.holds_nothing()", "format()"),),
         ("--faults", "membership", "--operations", "100")),
     Bug("watchers-sleep-through-a-pause", "after a long pause, a leader serves without a search", (
-        Edit("replica/replica.cpp", " || now() >= watch_at_", ""),), test="test_replica_fence"),
+        Edit("replica/replica.cpp", " || now() >= watch_at_", ""),), test="test_replica"),
 )
