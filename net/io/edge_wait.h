@@ -19,7 +19,8 @@ class EdgeWait final : private asio::detail::reactor_op {
  public:
   /// `on_edge` must take all events of the descriptor, and may find none.
   EdgeWait(asio::io_context& loop, std::function<void()> on_edge)
-      : reactor_op({}, [](reactor_op*) { return done_and_exhausted; }, ended),
+      : reactor_op(
+            {}, [](reactor_op*) { return done_and_exhausted; }, ended),
         reactor_(asio::use_service<asio::detail::reactor>(loop)),
         on_edge_(std::move(on_edge)) {}
 

@@ -142,7 +142,7 @@ TEST_CASE_FIXTURE(RunningLoop, "one handler serves the sockets of all sets, and 
   }
 }
 
-TEST_CASE_FIXTURE(RunningLoop, "while a socket's task blocks, another thread gets the next events") {
+TEST_CASE_FIXTURE(RunningLoop, "while a task blocks, another thread gets the next events") {
   const Source heartbeat(*set, note("heartbeat"));
   const auto block = [&] {
     Rounds::of(loop).pause();

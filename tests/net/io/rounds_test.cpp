@@ -27,7 +27,8 @@ struct RoundsOfLoop {
 
 TEST_CASE_FIXTURE(RoundsOfLoop, "tasks run in the round of their event, once, and a flush last") {
   Task send(loop, [&] { trace += 's'; });
-  Task flush(loop, [&] { trace += 'f'; }, Task::Place::kLast);
+  Task flush(
+      loop, [&] { trace += 'f'; }, Task::Place::kLast);
   Task turn(loop, [&] {
     trace += 't';
     flush.schedule();

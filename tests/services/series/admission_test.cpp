@@ -30,7 +30,9 @@ struct Admission : tree::Alone {
     return Alone::propose(std::move(command));
   }
 
-  void apply_other_entry() { writable_state().apply(state().position().index + 1, term(), nullptr); }
+  void apply_other_entry() {
+    writable_state().apply(state().position().index + 1, term(), nullptr);
+  }
   void send(const std::string& call, std::size_t times = 1) {
     for (unanswered += times; times > 0; --times) {
       REQUIRE(series.serve(call, timeout(),
