@@ -1,5 +1,5 @@
-// Compares keys in the loops that sort and merge them. Batches spend much of their time there
-// (docs/internals/benchmarks.md#shortcuts).
+// Compares keys in the loops that sort and merge them. Batches spend much of their time there,
+// so these functions compare whole words instead of calling memcmp().
 #pragma once
 
 #include <endian.h>

@@ -130,7 +130,7 @@ WriteTransaction::~WriteTransaction() {
 Table WriteTransaction::open_table(const char* name) {
   Table table = 0;
   check(mdb_dbi_open(transaction_, name, MDB_CREATE, &table), "opening a table of the database");
-  // This is LMDB's default order, without its call of memcmp(). Other readers need not set it.
+  // LMDB's default order, so other readers need not set it. Its memcmp() would slow down batches.
   const auto compare = [](const MDB_val* left, const MDB_val* right) {
     return compare_keys(view_of(*left), view_of(*right));
   };

@@ -66,7 +66,7 @@ std::optional<std::string> read_checked(const Change& first, RecordWalk& rows, s
 
 /// Sorts by the first eight bytes in which the keys can differ, so that few comparisons read keys.
 /// The first of these bits select a bucket, which leaves little to compare if keys are random.
-/// docs/internals/benchmarks.md#shortcuts says what that is worth.
+/// With a plain sort, batches would cost about 3 % more processor time.
 [[gnu::flatten]] std::vector<Changes::Entry> sorted_entries(const Changes::Kind& kind) {
   const auto shared = static_cast<std::size_t>(
       std::ranges::mismatch(kind.lowest, kind.highest).in1 - kind.lowest.begin());
