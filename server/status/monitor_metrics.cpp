@@ -139,7 +139,10 @@ void Monitor::write_peer_metrics(metrics::Page& page) {
 }
 
 void Monitor::write_request_metrics(metrics::Page& page) const {
-  page.family("ticketd_requests_total", Kind::kCounter, "Completed requests, by outcome.");
+  page.family("ticketd_requests_total", Kind::kCounter,
+              "Completed requests for series, sequences, timestamps, locks or the tree. Commands "
+              "such as `ticketd next`, and reads with at_least, do not count. A Redis transaction "
+              "or script counts once.");
   for (const auto& [protocol, server, transport] : front_ends_) {
     for (const metrics::Requests::Row& row : server->requests(transport).rows()) {
       for (const Outcome outcome : {Outcome::kDone, Outcome::kReplayed, Outcome::kRefused,
@@ -152,7 +155,8 @@ void Monitor::write_request_metrics(metrics::Page& page) const {
     }
   }
   page.family("ticketd_refusals_total", Kind::kCounter,
-              "Refused requests, by the name of the refusal.");
+              "Refused requests, by the name of the refusal. Errors inside the reply to EXEC do "
+              "not count.");
   for (const services::VerdictRow& row : services::refusal_rows()) {
     std::uint64_t count = 0;
     for (const auto& [protocol, server, transport] : front_ends_) {
@@ -161,7 +165,7 @@ void Monitor::write_request_metrics(metrics::Page& page) const {
     page.value({{"name", row.name}}, count);
   }
   page.family("ticketd_request_duration_seconds", Kind::kHistogram,
-              "Time from reading a request to writing its response.");
+              "Time from reading a request to writing its response, except for lock_wait.");
   for (const auto& [protocol, server, transport] : front_ends_) {
     for (const metrics::Requests::Row& row : server->requests(transport).rows()) {
       if (!metrics::is_timed(row.operation)) continue;
@@ -181,8 +185,9 @@ void Monitor::write_connection_metrics(metrics::Page& page) const {
     page.value({{"protocol", protocol}}, server->connections(transport));
   }
   page.family("ticketd_connections_refused_total", Kind::kCounter,
-              "Client connections rejected because of a limit, or because TLS was missing, "
-              "unexpected or failed.");
+              "Rejected client connections, by reason: limit (too many), address_limit (too many "
+              "from one address) or tls (missing, unexpected or failed). The protocol is the plain "
+              "one, even with TLS.");
   for (const auto& [protocol, server, transport] : front_ends_) {
     if (transport == io::Transport::kTls) continue;  // count each port only once
     const io::Server::Refusals& refusals = server->refusals();
@@ -198,13 +203,14 @@ void Monitor::write_security_metrics(metrics::Page& page) const {
             "CPU time of a TLS handshake with a client.", security_.clients->handshake_times());
   page.family("ticketd_certificate_expiry_timestamp_seconds", Kind::kGauge,
               "Unix time at which the active certificate, its chain, or the last trusted authority "
-              "expires.");
+              "expires. The label says whether clients or members see the certificate.");
   for (const auto& [use, certificate] : security_.expiry->certificates()) {
     const std::int64_t ends = certificate.facts.ends.time_since_epoch().count();
     page.value({{"use", use}}, static_cast<std::uint64_t>(std::max<std::int64_t>(ends, 0)));
   }
   page.family("ticketd_reloads_total", Kind::kCounter,
-              "Attempts to reload changed files, by result.");
+              "Attempts to reload changed files, by result. Keys and authorities count with their "
+              "certificate.");
   for (const auto& [what, count] : security_.reloads->counts()) {
     page.value({{"what", what}, {"result", "done"}}, count.done);
     page.value({{"what", what}, {"result", "refused"}}, count.refused);
@@ -214,10 +220,12 @@ void Monitor::write_security_metrics(metrics::Page& page) const {
 void Monitor::write_access_metrics(metrics::Page& page) const {
   using access::Denial;
   page.family("ticketd_access_info", Kind::kGauge,
-              "Always 1. The label identifies the active access file.");
+              "Always 1. The label has the first digits of the SHA-256 of the active access file, "
+              "or none.");
   page.value({{"fingerprint", guard_.rules().fingerprint}}, 1);
   page.family("ticketd_access_denied_total", Kind::kCounter,
-              "Requests denied for lack of permission.");
+              "Denied requests, by reason: no_secret (no token), wrong_secret (unknown token), "
+              "no_right (no permission) or cross_site (sent by a web page).");
   constexpr std::pair<std::string_view, Denial> kReasons[] = {{"no_secret", Denial::kNoToken},
                                                               {"wrong_secret", Denial::kWrongToken},
                                                               {"no_right", Denial::kNoRight},
@@ -258,7 +266,7 @@ void Monitor::write_disk_metrics(metrics::Page& page) {
             "How far this machine's clock is from the other voters' clocks, or 0 if they agree.",
             own.clock_error_s);
   page.only("ticketd_copy_running", Kind::kGauge,
-            "1 while this node hears from another cluster that may issue the same numbers.",
+            "1 while this node is in contact with another cluster that may issue the same numbers.",
             flag(!own.fence->running.empty()));
   const fence::Stop stop = own.fence->stop();
   page.only("ticketd_fenced", Kind::kGauge,

@@ -199,7 +199,8 @@ void Series::write_metrics(metrics::Page& page) const {
   page.only("ticketd_series_paused", Kind::kGauge,
             "Series that issue no numbers until they are resumed.", totals_.paused_series);
   page.only("ticketd_series_nearly_full", Kind::kGauge,
-            "Series with a period that has used nine tenths of its range.",
+            "Series with an open period that has used nine tenths of its range. A past period does "
+            "not count until it gets another number.",
             totals_.nearly_full_series);
   page.only("ticketd_series_behind", Kind::kGauge,
             "Series that were behind their application in the last hour.", names_behind().size());

@@ -192,8 +192,10 @@ void Issuer::write_metrics(metrics::Page& page) const {
   using metrics::Kind;
   const Counters now = counters();
   page.only("ticketd_tickets_total", Kind::kCounter,
-            "Numbers issued while this node was the leader.", numbers_issued_);
-  page.only("ticketd_sequences", Kind::kGauge, "Sequences.", now.sequences);
+            "Numbers of sequences that this node has issued as the leader. Timestamps and series "
+            "do not count.",
+            numbers_issued_);
+  page.only("ticketd_sequences", Kind::kGauge, "Number of sequences.", now.sequences);
   page.only("ticketd_idempotency_keys", Kind::kGauge, "Idempotency keys currently remembered.",
             now.keys());
   page.only("ticketd_sequences_behind", Kind::kGauge,
