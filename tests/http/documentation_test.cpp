@@ -131,35 +131,38 @@ TEST_CASE("docs/invoices/rules.md lists every limit with its value") {
 /// Returns the part of the page before its first section.
 std::string overview(const std::string& text) { return text.substr(0, text.find("\n## ")); }
 
-/// Returns the entries for series by their routes. An entry begins with its indented route.
-std::map<std::string, std::string> entries_of_series() {
+/// Returns the permission of each route of series, without its backticks. A route has either an
+/// entry, which begins with the indented route, or a row below "Other requests".
+std::map<std::string, std::string> permissions_of_series() {
   const std::string text = page("docs/invoices/http.md"), indent = "\n\n    ";
-  std::map<std::string, std::string> entries;
+  const auto unquoted = [](const std::string& cell) { return cell.substr(1, cell.size() - 2); };
+  std::map<std::string, std::string> permissions;
   for (std::size_t at = text.find(indent); at != std::string::npos; at = text.find(indent, at)) {
     at += indent.size();
     const std::string entry = text.substr(at, text.find("\n#", at) - at);
-    entries[entry.substr(0, entry.find('\n'))] = entry;
+    permissions[entry.substr(0, entry.find('\n'))] = unquoted(markdown::rows(entry).at(0).at(1));
   }
-  return entries;
+  for (const markdown::Row& row : markdown::rows(markdown::section(text, "## Other requests")))
+    permissions[unquoted(row.at(0))] = unquoted(row.at(2));
+  return permissions;
 }
 
 TEST_CASE("docs/invoices/http.md names the permission of each route") {
-  const auto entries = entries_of_series();
+  const auto permissions = permissions_of_series();
   for (const Route& route : all_routes()) {
     if (!route.path.starts_with("/series")) continue;
     const std::string name = std::string(method_name(route.method)) + " " + std::string(route.path);
     CAPTURE(name);
-    const std::string cell = markdown::rows(entries.at(name)).at(0).at(1);
-    CHECK((access::permission_named(cell.substr(1, cell.size() - 2)) == route.needs));
+    CHECK((access::permission_named(permissions.at(name)) == route.needs));
   }
 }
 
 TEST_CASE("docs/reference/http.md and docs/invoices/http.md list exactly the program's routes") {
   const std::vector<std::string> names = markdown::names(overview(page()));
   std::set<std::string> named(names.begin(), names.end());
-  // The page about series says once that HEAD works wherever GET does.
-  for (const auto& [name, entry] : entries_of_series()) {
-    named.insert(name);
+  for (const auto& [name, permission] : permissions_of_series()) named.insert(name);
+  // Each page says once that HEAD works wherever GET does.
+  for (const std::string& name : std::set(named)) {
     if (name.starts_with("GET ")) named.insert("HEAD " + name.substr(4));
   }
   std::set<std::string> routes;

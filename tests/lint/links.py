@@ -24,7 +24,8 @@ BARE_NAME = re.compile(r"(?<![\w/.-])(?!docs/)[a-z][\w/-]*\.md\b")
 
 
 def manual(root: Path) -> list[Path]:
-    return [*sorted(root.glob("*.md")), *sorted(root.glob("docs/**/*.md"))]
+    return [page for pattern in ("*.md", "docs/**/*.md", "examples/**/*.md")
+            for page in sorted(root.glob(pattern))]
 
 
 def links_of(file: Path, page: Page) -> Iterator[tuple[int, Path, str]]:

@@ -314,7 +314,7 @@ class Command(Claims):
         def without_chance(text):
             return re.sub(r"\t\S+Z\tshop-\S+", "", text).strip()
         self.sql("DROP SCHEMA ticketd CASCADE")
-        page = (ROOT / "docs/invoices/claims.md").read_text("utf-8").partition("## Tryton")[0]
+        page = (ROOT / "docs/invoices/claims.md").read_text("utf-8")
         blocks = "".join(re.findall(r"^```shell-session\n(.*?)^```$", page, re.M | re.S))
         steps = re.findall(r"^\$ (.*<<'END'\n(?s:.*?)^END|.*)\n((?:[^$].*\n)*)", blocks, re.M)
         self.assertGreater(len(steps), 10)

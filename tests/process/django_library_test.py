@@ -11,8 +11,7 @@ from support.django_project import PROGRAMS, DjangoProject
 from support.harness import main
 from support.node import ROOT
 
-PAGE = (ROOT / "docs/invoices/django.md").read_text("utf-8").partition(
-    "\n## Django on PostgreSQL\n")[0]
+PAGE = (ROOT / "docs/invoices/django.md").read_text("utf-8")
 MORE_SETTINGS = """
 DATABASES["second"] = {"ENGINE": "django.db.backends.postgresql", "NAME": "second"}
 DATABASES["small"] = {"ENGINE": "django.db.backends.sqlite3", "NAME": "small"}

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # ctest: long
-"""The Django application in examples/billing runs on PostgreSQL as docs/invoices/django.md says.
+"""The Django application in examples/billing runs on PostgreSQL as its README says.
 Each committed invoice gets one number, and no request fails or waits long because of ticketd."""
 
 import contextlib
@@ -30,7 +30,7 @@ from support.scripted_server import ScriptedServer, response
 sys.path.append(str(ROOT / "bench"))
 PostgreSQL = importlib.import_module("postgresql").PostgreSQL
 
-*INSTALLATION, (RUN_SERVER, _) = session("docs/invoices/django.md", "Running it")
+*INSTALLATION, (RUN_SERVER, _) = session("examples/billing/README.md", "Running it")
 # Each command gets a shell of its own, so it must repeat this one.
 [EXPORT] = [command for command, _ in INSTALLATION if command.startswith("export ")]
 JOB = "django-admin invoices job"
@@ -114,7 +114,7 @@ class Django(ProcessTest):
         def without_today(text):
             return re.sub(r"\b20\d\d(-\d\d-\d\d)?\b", "<today>", text).strip()
         self.serve(create=False)
-        for command, expected in session("docs/invoices/django.md", "Using it"):
+        for command, expected in session("examples/billing/README.md", "Using it"):
             answer = self.assert_exit(0, self.shell(f"{command} 2>&1"))
             self.assertEqual(without_today(expected), without_today(answer.out), command)
 

@@ -161,7 +161,7 @@ class Manual(ProcessTest):
                         ("take", "receipts", "first", "--date", "2026-03-31")):
             self.assert_exit(0, self.node.ticketd("series", *command))
         commands = {re.search(r"\w+", language)[0]: names(command)[0]
-                    for language, command in rows("docs/invoices/libraries.md", "## Examples")}
+                    for language, command in rows("examples/README.md", "## Take a number")}
         for language, number in (("Go", "R-2026-0002\n"), ("Java", "R-2026-0003\n")):
             command = f"{commands[language]} receipts {language} 2026-03-31 R-2026-0001"
             self.assertEqual(number, output_of("sh", "-c", command, cwd=clone, HOME=self.directory,

@@ -119,7 +119,7 @@ class Commands(ProcessTest):
         (cluster.directory / "examples").symlink_to(EXAMPLES)
         settings = {"TICKETD_NODES": f"http://{node.http}", "PYTHONDONTWRITEBYTECODE": "1",
                     "PATH": f"{TICKETD.parent}:{Path(sys.executable).parent}:{os.environ['PATH']}"}
-        for command, expected in session("docs/invoices/recipe.md", "An invoicing program"):
+        for command, expected in session("examples/README.md", "An invoicing program"):
             done = subprocess.run(["bash", "-c", command], cwd=cluster.directory, check=False,
                                   env={**os.environ, **settings}, text=True, timeout=60,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)

@@ -23,8 +23,9 @@ from support.transcripts import Shell, Step, listings, matches, on_screen, other
 NO_PRIVATE_NETWORK = isolation.enter_namespaces(network=True)
 
 PAGES = {str(page.relative_to(ROOT)): page.read_text("utf-8")
-         for page in [*sorted(ROOT.glob("*.md")), *sorted(ROOT.glob("docs/**/*.md"))]}
-PAGES_IN_THE_CLONE = ("README.md", "docs/invoices/libraries.md")
+         for pattern in ("*.md", "docs/**/*.md", "examples/**/*.md")
+         for page in sorted(ROOT.glob(pattern))}
+PAGES_IN_THE_CLONE = ("README.md", "examples/README.md")
 EMPTY_NODE = Step("ticketd start --id 1 -P practice --redis-port 7000 --pid-file node.pid -d")
 PACKAGES = {"http": "httpie", "jq": "jq", "node": "nodejs", "php": "php-redis",
             "sqlite3": "sqlite3"}
@@ -42,9 +43,9 @@ class Coverage(unittest.TestCase):
     def test_a_transcript_that_no_test_runs_is_found(self):
         for text in ("    $ ls", "```sh\n$ ls\n```", "```pycon\n>>> 1\n```", "```console\n$ ls",
                      "    127.0.0.1:7000(TX)> EXEC", "    shop=# SELECT 1;",
-                     "> ```console\n> $ ls\n> ```", "## Tryton\n```shell-session\n$ ls\n```"):
-            page = f"```shell-session\n$ tested\n```\n{text}\n## Tryton"
-            self.assertEqual(1, len(commands_without_a_test("docs/invoices/claims.md", page)), text)
+                     "> ```console\n> $ ls\n> ```", "## Next\n```shell-session\n$ ls\n```"):
+            page = f"## An invoicing program\n```shell-session\n$ tested\n```\n{text}\n## Next"
+            self.assertEqual(1, len(commands_without_a_test("examples/README.md", page)), text)
 
     def test_every_transcript_has_a_test(self):
         found = [f"{name}: {command}" for name, text in PAGES.items()

@@ -6,18 +6,25 @@ import json
 import os
 import shlex
 import unittest
+from typing import Any
 
 from openapi_test import resolved
 from refusals_test import CASES, MANUAL, RefusalTest
-from support import reference
+from support import markdown, reference
 from support.harness import main
 from support.node import ROOT, TICKETD
 from support.transcripts import Shell, Step
 
 REQUESTS = reference.requests()
+OPENAPI = json.loads((ROOT / "http/openapi.json").read_bytes())
 PAGE = (ROOT / "docs/errors.md").read_text("utf-8")
 OF_SERIES = {name for name in MANUAL
              if PAGE.index(f"### {name}\n") < PAGE.index("## Refusals of any request")}
+
+
+def operation_of(route: str) -> dict[str, Any]:
+    method, path = route.split()
+    return OPENAPI["paths"][path][method.lower()]
 
 
 def cases_of(route):
@@ -27,14 +34,12 @@ def cases_of(route):
 
 class Entries(unittest.TestCase):
     def test_each_request_has_exactly_its_parameters(self):
-        openapi = json.loads((ROOT / "http/openapi.json").read_bytes())
         for route, entry in REQUESTS.items():
-            method, path = route.split()
-            operation = openapi["paths"][path][method.lower()]
-            parameters = [resolved(openapi, each) for each in operation["parameters"]]
+            operation = operation_of(route)
+            parameters = [resolved(OPENAPI, each) for each in operation["parameters"]]
             names = [each["name"] for each in parameters if each["in"] == "query"]
             if body := operation.get("requestBody"):
-                schema = resolved(openapi, body["content"]["application/json"]["schema"])
+                schema = resolved(OPENAPI, body["content"]["application/json"]["schema"])
                 names += schema["properties"]
             self.assertCountEqual(names, entry.parameters, route)
 
@@ -44,16 +49,24 @@ class Entries(unittest.TestCase):
                 facts = {(case.values["retry"], (case.redis or "none").split()[0])
                          for case in cases_of(route) if case.name == "outcome-unknown"}
                 self.assertEqual({(entry.is_repeatable, entry.redis)}, facts, route)
+                self.assertEqual(entry.is_repeatable,
+                                 "Not safe to repeat" not in operation_of(route)["description"], route)
 
-    def test_each_request_links_the_refusals_that_it_is_known_to_get(self):
+    def test_each_request_names_the_refusals_that_it_is_known_to_get(self):
         for route, entry in REQUESTS.items():
             known = {case.name for case in cases_of(route)} & OF_SERIES - {"conflict"}
-            self.assertLessEqual(known, set(entry.refusals), route)
+            named = set(markdown.names(operation_of(route)["description"].partition("Refusals:")[2]))
+            self.assertLessEqual(known, named, route)
+            self.assertLessEqual(named, OF_SERIES, route)
+            if entry.refusals is not None:
+                self.assertEqual(named, set(entry.refusals), route)
 
-    def test_each_refusal_first_says_whether_a_number_was_taken(self):
+    def test_each_refusal_says_whether_a_number_was_taken(self):
         for name, entry in MANUAL.items():
-            opening = "**A number may" if entry.status == 504 else "**No number was taken"
-            self.assertTrue(entry.text.startswith(opening), name)
+            is_unknown = entry.status == 504
+            self.assertEqual((is_unknown, not is_unknown),
+                             (entry.text.startswith("**A number may have been taken.**"),
+                              "\n[Not done](#was-a-number-taken): HTTP" in entry.text), name)
 
     def test_each_refusal_of_series_has_a_transcript_or_quotes_its_message(self):
         self.assertEqual({"conflict"}, {name for name in OF_SERIES if not MANUAL[name].words

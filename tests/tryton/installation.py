@@ -19,8 +19,8 @@ WAITERS = "FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"  # posting
 
 def manual(words):
     """Returns the block of commands that has these words."""
-    section = (ROOT / "docs/invoices/claims.md").read_text("utf-8").partition("## Tryton\n")[2]
-    [block] = [each for each in re.findall(r"(?s)```sh\n(.*?)\n```", section) if words in each]
+    page = (ROOT / "examples/tryton/README.md").read_text("utf-8")
+    [block] = [each for each in re.findall(r"(?s)```sh\n(.*?)\n```", page) if words in each]
     return block
 
 

@@ -1,5 +1,5 @@
 """Tryton takes the numbers of customer invoices and credit notes from ticketd. Each sequence uses
-the series of the same name. See docs/invoices/claims.md."""
+the series of the same name. See ../README.md."""
 
 from typing import Any
 

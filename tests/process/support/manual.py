@@ -17,13 +17,14 @@ class Reader(NamedTuple):
 # These run the transcripts outside `console` blocks.
 OTHER_TESTS = [
     Reader("docs/invoices/claims.md", "claims.Command.test_the_sessions_of_the_manual_work",
-           r"\A.*?\n## Tryton"),
+           r"\A.*"),
     Reader("docs/invoices/django.md",
            "django_library.Project.test_the_page_works_and_the_projects_tests_take_no_real_number",
-           r"\A.*?\n## Django on PostgreSQL", "shell-session|pycon"),
-    Reader("docs/invoices/django.md", "django.Django.test_the_session_on_the_examples_page_works",
-           r"### (Running|Using) it\n.*?\n(?=###? |\Z)"),
-    Reader("docs/invoices/recipe.md",
+           r"\A.*", "shell-session|pycon"),
+    Reader("examples/billing/README.md",
+           "django.Django.test_the_session_on_the_examples_page_works",
+           r"## (Running|Using) it\n.*?\n(?=###? |\Z)"),
+    Reader("examples/README.md",
            "invoices_commands.Commands.test_the_session_on_the_examples_page_works",
            r"## An invoicing program\n.*?\n(## |\Z)"),
     Reader("docs/operating/proxies.md", "proxies.Proxies."

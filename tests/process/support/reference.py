@@ -8,8 +8,9 @@ from support.node import ROOT
 
 # `words` are quoted from the message, in an entry that has no transcript.
 Refusal = namedtuple("Refusal", "status prefix retry values words text")
+# `refusals` is None for a request that has only a row in the table.
 Request = namedtuple("Request", "is_repeatable redis parameters refusals")
-FACTS = r"^HTTP (\d+)(?: · Redis `(\w+)`)? · retry: (yes|no|if safe)(?: · values: (.+))?$"
+FACTS = r"HTTP (\d+)(?: · Redis `(\w+)`)? · retry: (yes|no|if safe)(?: · values: (.+))?$"
 
 
 def sections(page, level):
@@ -38,6 +39,10 @@ def requests():
             found[route[1]] = Request(safe == "yes", redis.strip("`"), parameters,
                                       re.findall(r"`\]\(\.\./errors\.md#(.*?)\)", text))
     assert found, "the page has no entries"
+    for route, safe, _, redis, purpose in markdown.rows("docs/invoices/http.md",
+                                                        "## Other requests"):
+        found[route.strip("`")] = Request(safe == "yes", redis.strip("`"), markdown.names(purpose),
+                                          None)
     return found
 
 
