@@ -11,6 +11,7 @@ from collections.abc import Callable
 
 import releases
 from support.harness import main
+from support.help_text import has_only_grown
 from support.manual import CODE_TESTS, OTHER_TESTS, Reader
 from support.node import ROOT
 from support.released_manual import ReleasedManual, files_of
@@ -57,6 +58,16 @@ CHANGELOG = """# Changelog
 ### Before you upgrade
 - **Stop all nodes.**
 """
+HELP = """Usage:
+  ticketd next [KEY]  take a ticket
+
+Options:
+  -c, --count N       take 1 to 1000 numbers [1]
+      --durability LEVEL
+                      high or low
+      --force         do not ask
+
+Exit codes: 0 ok, 1 error."""
 
 
 def made_up(transcript, changes="", readers=()):
@@ -102,6 +113,28 @@ class Check(unittest.TestCase):
                                         ("docs/errors.md#paused", "docs/errors.md#void", False)):
             manual = made_up(f"$ echo '{printed}'\n{shown}")
             self.assertEqual(is_same, not self.failure_of(manual), printed)
+
+    def test_the_help_may_grow(self):
+        for old, new in (("ticket\n", "ticket\n  ticketd get         print it\n"),
+                         ("      --force", "      --fast          hurry\n      --force"),
+                         ("numbers", f"numbers, or\n{' ' * 22}timestamps"),
+                         ("error.", "error,\n2 wrong usage.\n\nSee the manual.")):
+            grown = HELP.replace(old, new)
+            self.assertTrue(has_only_grown(HELP.split("\n"), grown.split("\n")), grown)
+            self.assertFalse(has_only_grown(grown.split("\n"), HELP.split("\n")), grown)
+
+    def test_the_help_may_lose_or_change_nothing(self):
+        for old, new in (("--force         do", "--yes           replaces --force: do"),
+                         ("--force ", "--force N"), ("--force ", "--forced"), ("-c, ", "    "),
+                         ("next [KEY]", "next KEY"), ("1000", "100"), ("[1]", "[2], or 1"),
+                         ("high or low", "high"), ("1 error", "2 error")):
+            changed = HELP.replace(old, new)
+            self.assertFalse(has_only_grown(HELP.split("\n"), changed.split("\n")), changed)
+
+    def test_an_option_that_the_programs_help_has_lost_fails(self):
+        for option, is_kept in (("-g, --debug", True), ("    --gone", False)):
+            manual = made_up(f"$ ticketd --help-all\n  {option}")
+            self.assertEqual(is_kept, not self.failure_of(manual), option)
 
     def test_a_page_that_a_test_reads_must_be_released_moved_or_new(self):
         reader = Reader("docs/errors.md", "some.Other.test")

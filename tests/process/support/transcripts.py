@@ -10,7 +10,7 @@ import subprocess
 import textwrap
 from dataclasses import dataclass, field
 
-from support import isolation
+from support import help_text, isolation
 from support.node import TICKETD
 from support.packages import path_with_this_python
 
@@ -87,7 +87,10 @@ def shape(command, line):
 
 def matches(step, printed):
     """Returns true if these lines are the step's output. A page may wrap long lines, and `...`
-    stands for any text."""
+    stands for any text. The help may have grown since a release."""
+    if HAVE_PAGES_MOVED and step.command == "ticketd --help-all":
+        return help_text.has_only_grown(step.output, printed)
+
     def joined(lines):
         words = " ".join(shape(step.command, line) for line in lines).split()
         return " ".join(words).replace(', "', ',"').replace(", {", ",{").replace("[ {", "[{")
