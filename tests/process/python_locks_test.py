@@ -80,19 +80,26 @@ class Locks(ProcessTest):
             with self.client.lock("a", ttl=60_000) as lock:
                 threading.Timer(0.1, os.kill, (os.getpid(), signal.SIGTERM)).start()
                 return lock.lost.wait()
-        with mock.patch("ticketd.locks.MAX_RENEWAL_SECONDS", 10_000):
+        with mock.patch("ticketd.lock_owner.MAX_RENEWAL_SECONDS", 10_000):
             self.assertTrue(in_fork(wait_for_signal))
         self.assertIsNone(self.client.holder("a"))
 
     def test_closing_wakes_a_waiter_before_its_next_poll(self):
+        def watched(inbox, *seconds):
+            # After the short wait that follows a poll, the waiter notices a closing by itself.
+            if threading.current_thread().name.startswith("waiter") and seconds[0] > 1:
+                is_blocked.set()
+            return get(inbox, *seconds)
+        get, is_blocked = ticketd.threads.Inbox.get, threading.Event()
         silent = ScriptedServer(self, [lambda _: is_over.wait() and ""])
         client, is_over = ticketd.Client(silent.url, timeout=1), threading.Event()
-        with mock.patch.multiple("ticketd.locks", POLL_SECONDS=10_000, PLACE_SECONDS=10_000), \
-                ThreadPoolExecutor() as pool:
+        with (mock.patch.multiple("ticketd.lock_owner", POLL_SECONDS=10_000, PLACE_SECONDS=10_000),
+              mock.patch.object(ticketd.threads.Inbox, "get", watched),
+              ThreadPoolExecutor(thread_name_prefix="waiter") as pool):
             waiter = pool.submit(client.lock("a", wait=60).acquire)
             self.addCleanup(is_over.set)
             wait_until(lambda: silent.requests, "a poll")
-            time.sleep(2 * ticketd.locks.SLOT_SECONDS)  # until then, the waiter looks by itself
+            self.assertTrue(is_blocked.wait(60))
             client.close()
             self.assertRaises(errors.Closed, waiter.result, 30)
 
@@ -143,7 +150,7 @@ class Locks(ProcessTest):
             self.assertIsNone(self.client.holder("a"))
 
     def test_an_interrupted_poll_that_arrives_late_leaves_no_place_in_the_queue(self):
-        with self.client.lock("a", ttl=600), mock.patch("ticketd.locks.PLACE_SECONDS", 2):
+        with self.client.lock("a", ttl=600), mock.patch("ticketd.lock_owner.PLACE_SECONDS", 2):
             self.interrupt_a_take(None)
             self.assertEqual(0, self.waiting())
 
@@ -287,7 +294,7 @@ class Slots(ProcessTest):
         with self.on_wait(joined.set):
             tried = self.pool.submit(lock.acquire)
             self.assertTrue(joined.wait(60))
-        with mock.patch("ticketd.locks._Owner.leave"):
+        with mock.patch("ticketd.lock_owner.Owner.leave"):
             lock.release()
         self.assertRaisesRegex(errors.Error, "released before", tried.result)
         self.pool.submit(self.client.holder, "slow-next")
