@@ -29,6 +29,32 @@ TICKETS, ITEMS_PER_TRIP = 50, 100
 HEAD = ["Feature", "Interface", "Small and large input", "µs per item: small", "large",
         "Round trips: small", "large", "Ticket waits: leader's ms", "elapsed ms", "Same term",
         "Ratio", "Ratio of"]
+FEATURES_HELP = f"""\
+The table `features` times each feature through each interface, on a small input and on one that is
+{GROWTH} times as large. bench/features/ defines the rows. If a row gets a wrong result, the table has
+the reason. With --rounds, each figure is the lowest of that many runs.
+
+  bench/cost --only features --rows 'lock: .*Redis' --rounds 3
+
+  µs per item   Processor time of the three nodes, and of the command or the library, until the
+                nodes are quiet. Later checkpoints do not count. An item is what the input counts,
+                or one request if the input is only the stored data around it.
+  Round trips   How often the client waits for a node during the whole job. A relay counts them for
+                commands and the library.
+  Ticket waits  A second run has a client beside it that takes plain tickets. Its longest wait is
+                given in the leader's processor time, which depends less on other programs, and as
+                elapsed time.
+  Same term     No election happened during the large runs.
+
+The table is sorted by the worst of four ratios. A ratio well above 1 points to waste. They compare:
+
+  growth        the cost of an item in the large input with its cost in the small one
+  a yardstick   the cost of an item with a plain take over HTTP, a short command with `ticketd
+                next`, and a pipeline of Redis' own commands with redis-server and `appendfsync
+                always`. Reads at a distance are compared with takes, in elapsed time
+  wait          the leader's work during the longest wait with its work for {TICKETS} plain takes
+  round trips   the round trips of a command or the library with one for every {ITEMS_PER_TRIP} items
+"""
 
 
 @dataclass
