@@ -24,8 +24,19 @@ std::string commands_page() { return read_page("docs/reference/commands.md"); }
 std::string options_page() { return read_page("docs/reference/options.md"); }
 std::string json_page() { return read_page("docs/reference/json.md"); }
 
-TEST_CASE("the page of options has the whole output of --help-all") {
-  CHECK(options_page().find("$ ticketd --help-all\n" + help_all() + "```") != std::string::npos);
+TEST_CASE("--help-all explains every option, since the manual does not") {
+  // The help wraps its lines.
+  const auto without_blanks = [](std::string text) {
+    std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
+    return text;
+  };
+  const std::string text = without_blanks(help_all());
+  for (const OptionRow& row : kOptions) {
+    CAPTURE(spelled(row));
+    const std::string value = row.value == nullptr ? "" : row.value;
+    CHECK_FALSE(without_blanks(row.text).empty());
+    CHECK(text.contains(without_blanks(spelled(row) + value + row.text)));
+  }
 }
 
 TEST_CASE("the documentation lists exactly the options that a running node reloads") {

@@ -15,7 +15,7 @@ from support import markdown
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, close_cleanly, main, wait_until
 from support.http_client import Connection, NotConnected, curl, ticket
-from support.node import SERVING, TICKETD, ticketd
+from support.node import TICKETD, ticketd
 from support.prometheus import ALERTS, NO_PROMETHEUS, Prometheus, documented_configuration
 from support.redis_client import redis_cli
 from support.tiers import tier
@@ -45,22 +45,8 @@ def value(node, name, **labels):
 
 
 def families(text):
-    """Returns name, type, labels and description of each metric, formatted as in
-    docs/reference/metrics.md."""
-    rows = []
-    for family in FAMILY.finditer(text):
-        labels = []
-        for name, _ in LABEL.findall(family["values"]):
-            if name != "le" and name not in labels:
-                labels.append(name)
-        rows.append((family["name"], family["type"], ", ".join(f"`{name}`" for name in labels),
-                     family["help"]))
-    return rows
-
-
-def documented():
-    return [(*markdown.names(name), *rest)
-            for name, *rest in markdown.rows("docs/reference/metrics.md") if len(rest) == 3]
+    """Returns the name, type and description of each metric that has a value."""
+    return [family.group("name", "type", "help") for family in FAMILY.finditer(text)]
 
 
 def is_live(node):
@@ -88,16 +74,20 @@ class Metrics(ProcessTest):
         cls.cluster.begin(3, redis=True, zookeeper=True)
         cls.leader = cls.cluster.leader()
 
-    def test_the_documentation_lists_exactly_the_exported_metrics(self):
-        wait_until(lambda: "ticketd_peer_distance_seconds" in page(self.leader), "a measurement")
-        fenced = self.new_cluster(1)[1]
-        fenced.stop()
-        fenced.join(self.leader, wait=False).wait_line(SERVING)
-        fenced.wait_line("fenced: ")
-        # Only a fenced node has the second of these two.
-        of_fence = re.compile(r"(?:(?:# \w+ )?ticketd_fence(?:d|_info)\b.*\n)+")
-        text = of_fence.sub(lambda _: of_fence.search(page(fenced))[0], page(self.leader))
-        self.assertEqual(documented(), families(text))
+    def test_every_metric_explains_itself(self):
+        text = page(self.leader)
+        helps = dict(re.findall(r"(?m)^# HELP (\S+) (.*)\n# TYPE \1 \w+$", text))
+        for name, *_ in series(self.leader):
+            self.assertTrue({name, re.sub("_(bucket|sum|count)$", "", name)} & set(helps), name)
+        for name, description in helps.items():
+            self.assertRegex(description, r"^[A-Z1].* .*\.$", name)
+        self.assertEqual(len(helps), len(set(helps.values())), "two metrics have the same text")
+
+    def test_the_manual_explains_exactly_the_operations_and_outcomes(self):
+        rows = markdown.rows("docs/reference/metrics.md", "## Labels")
+        self.assertEqual({each for _, *labels in series(self.leader) for label, each in labels
+                          if label in ("operation", "outcome")},
+                         {name for row in rows for name in markdown.names(row[0])})
 
     def test_the_ten_metrics_to_watch_exist_and_have_alerts(self):
         marked = {markdown.names(row[0])[0]

@@ -86,15 +86,20 @@ TEST_CASE("docs/reference/redis.md lists every limit with its value") {
   CHECK(limit(text, "time to receive a request") == seconds(limits.request_time));
   CHECK(limit(text, "time without a request") == "never");
   CHECK(limits.idle_time.count() == 0);
-  CHECK(limit(text, "time in which the client reads nothing of a reply") ==
-        seconds(limits.stalled_time));
   CHECK(limit(text, "open connections") == std::to_string(limits.connections));
-  CHECK(limit(text, "pending requests of one connection") == std::to_string(limits.pipeline));
-  CHECK(limit(text, "unread replies on one connection") == bytes(limits.output_bytes));
-  CHECK(limit(text, "reading after the last reply, so that the client receives it") ==
-        seconds(limits.linger_time) + ", " + bytes(limits.linger_bytes));
   CHECK(limit(text, "on shutdown, time to redirect or forward new requests to the new leader") ==
         seconds(limits.parting_time));
+}
+
+TEST_CASE("pending requests and unread replies have the limits of docs/reference/http.md") {
+  const std::string text = markdown::read(TICKETD_SOURCE_DIR "/docs/reference/http.md");
+  const io::Limits limits = Options().limits;
+  CHECK(limit(text, "time in which the client reads nothing of a response") ==
+        seconds(limits.stalled_time));
+  CHECK(limit(text, "pending requests of one connection") == std::to_string(limits.pipeline));
+  CHECK(limit(text, "unread responses on one connection") == bytes(limits.output_bytes));
+  CHECK(limit(text, "reading after the last response, so that the client receives it") ==
+        seconds(limits.linger_time) + ", " + bytes(limits.linger_bytes));
   CHECK(limit(text, "on shutdown, time to answer pending requests") == seconds(limits.close_time));
 }
 
