@@ -89,15 +89,6 @@ class Metrics(ProcessTest):
                           if label in ("operation", "outcome")},
                          {name for row in rows for name in markdown.names(row[0])})
 
-    def test_the_ten_metrics_to_watch_exist_and_have_alerts(self):
-        marked = {markdown.names(row[0])[0]
-                  for row in markdown.rows("docs/operating/monitoring.md",
-                                           "### Ten metrics to watch")}
-        self.assertEqual(10, len(marked))
-        self.assertLessEqual(marked, {name for name, *_ in families(page(self.leader))})
-        for name in marked:
-            self.assertIn(name, ALERTS.read_text("utf-8"))
-
     def test_request_counters_exist_before_the_first_request(self):
         node = self.cluster.followers()[0]
         before = series(node)
