@@ -119,6 +119,8 @@ def upgrade(namespace):
         run(documented("client-tls=require"))
         address = get("pod/tickets-0")["status"]["podIP"]
         assert "400" in run(f"curl -fsS --noproxy '*' http://{address}:8000/series", fails=True)
+        forgetful = "helm upgrade tickets contrib/helm/ticketd --set 'users.auditor=read:inv*'"
+        assert "would accept plain text" in run(forgetful, fails=True)
         audit(application, namespace)
     run("kubectl delete --namespace default --now pod/auditor")
 

@@ -3,6 +3,7 @@
 """What the Helm chart renders. scripts/kubernetes runs it on a real Kubernetes."""
 
 import base64
+import json
 import os
 import re
 import runpy
@@ -16,7 +17,7 @@ from support import markdown
 from support.certificates import Certificate
 from support.harness import ProcessTest, absent, main, wait_until
 from support.http_client import curl
-from support.kubernetes_api import serving
+from support.kubernetes_api import serving, stored
 from support.node import ROOT, ticketd
 from support.prometheus import ALERTS, NO_PROMETHEUS, Prometheus, documented_configuration
 
@@ -36,6 +37,7 @@ EVERYTHING = ("replicas=5,tlsSecret=certificate,redis=true,zookeeper=true,storag
 NAMESPACE = {"kind": "ConfigMap", "metadata": {"name": "kube-root-ca.crt"}}
 VOLUME = {"kind": "PersistentVolumeClaim", "metadata": {"name": "data-tickets-0"}}
 NEW = "--set=newCluster=true"
+KEEP = "--reset-then-reuse-values"
 
 
 def helm(*arguments):
@@ -104,7 +106,7 @@ class Founding(ChartTest):
 
     def test_an_upgrade_refuses_the_value_that_starts_a_cluster(self):
         with serving([NAMESPACE]) as api:
-            self.assert_refused("upgrade with --set newCluster=false", *api, "--is-upgrade", NEW)
+            self.assert_refused("only for the first installation", *api, "--is-upgrade", NEW)
             self.assert_nodes_wait(*api, "--is-upgrade")
 
     def test_the_options_cannot_let_empty_nodes_start_a_cluster(self):
@@ -121,6 +123,87 @@ class Founding(ChartTest):
             with serving([NAMESPACE, {"kind": "ConfigMap", "data": {key: "3"},
                                       "metadata": {"name": "tickets", "labels": labels}}]) as api:
                 self.assert_refused("belongs to another application", *api)
+
+
+class Advice(ChartTest):
+    """Types the chart's advice into dry runs of `helm upgrade`, on a stored release."""
+
+    VALUES = {"image": {"repository": "registry.example/ticketd"}, "tlsSecret": "certificate"}
+    UPGRADE = ("upgrade", "tickets", CHART)
+    installed: dict[str, dict] = {}  # releases by their setting, because Helm is slow
+
+    def setUp(self) -> None:
+        self.file = self.new_cluster().directory / "tickets.yaml"
+        self.file.write_text(json.dumps(self.VALUES), "ascii")
+
+    def release(self, *command: str) -> dict:
+        done = helm(*command, "--output=json")
+        self.assertEqual(0, done.returncode, done.stderr)
+        return json.loads(done.stdout)
+
+    def install(self, setting: str, **old_values: object) -> tuple[str, list[dict]]:
+        """Returns the notes and the objects. `old_values` are stored without the chart's checks."""
+        if setting not in self.installed:
+            with serving([NAMESPACE]) as api:
+                self.installed[setting] = self.release(
+                    "install", "tickets", CHART, *api, f"--values={self.file}",
+                    "--set=newCluster=false", "--set", setting)
+        release = self.installed[setting]
+        release = release | {"config": release["config"] | old_values}
+        texts = [release["manifest"], *(hook["manifest"] for hook in release["hooks"])]
+        objects = [each for text in texts for each in yaml.safe_load_all(text) if each]
+        return release["info"]["notes"], [NAMESPACE, VOLUME, stored(release), *objects]
+
+    def assert_keeps_the_values(self, *command: str) -> None:
+        values = self.release(*command)["config"]
+        self.assertEqual(self.VALUES, {name: values.get(name) for name in self.VALUES}, command)
+
+    def test_no_template_words_its_own_advice_to_set_a_value(self) -> None:
+        for file in (ROOT / CHART / "templates").iterdir():
+            if file.name != "_advice.tpl":
+                self.assertNotRegex(file.read_text("utf-8"),
+                                    "--set|--values|helm upgrade|(?i:upgrade with)", file.name)
+
+    def test_each_upgrade_in_the_notes_keeps_the_other_values(self) -> None:
+        for setting in ("newCluster=true", "maintenance=true"):
+            notes, objects = self.install(setting)
+            commands = re.findall(r"(?m)^  helm (.*)", notes)
+            self.assertIn("Replace CHART", notes)
+            self.assertEqual(notes.count("--set"), len(commands))
+            with serving(objects) as api:
+                for command in commands:
+                    self.assertIn("--namespace billing", command)
+                    self.assert_keeps_the_values(*command.replace("CHART", CHART).split(), *api)
+
+    def test_the_advice_of_a_refused_upgrade_works_and_keeps_the_other_values(self) -> None:
+        file = f"--values={self.file}"
+        for setting, old_values, options in (
+                ("newCluster=true", {}, []),
+                ("newCluster=true", {}, [file, NEW]),
+                ("redis=true", {"options": {"found": "yes"}}, []),
+                ("redis=true", {"reddis": True}, []),
+                ("users.auditor=read:inv*", {}, [file]),
+                ("maintenance=true", {}, [KEEP, "--set=replicas=5"])):
+            _, objects = self.install(setting, **old_values)
+            with self.subTest((setting, old_values, options)), serving(objects) as api:
+                refusal = helm(*self.UPGRADE, *api, *options).stderr
+                advice = re.findall("add (--.*?) to your command", refusal)
+                self.assertEqual(1, len(advice), refusal)
+                self.assert_keeps_the_values(*self.UPGRADE, *api, *options, *advice[0].split())
+
+    def test_an_upgrade_gives_up_the_certificate_only_on_purpose(self) -> None:
+        _, objects = self.install("redis=true")
+        with serving(objects) as api:
+            refusal = helm(*self.UPGRADE, *api, "--set=newCluster=false").stderr
+            self.assertIn("would accept plain text", refusal)
+            keep, give_up = re.findall("add (--.*?) to your command", refusal)
+            self.assert_keeps_the_values(*self.UPGRADE, *api, "--set=newCluster=false", keep)
+            release = self.release(*self.UPGRADE, *api, *give_up.split())
+        self.assertNotIn("HTTPS", release["manifest"])
+        self.assertEqual(self.VALUES["image"], release["config"]["image"])
+        _, objects = self.install("tlsSecret=")
+        with serving(objects) as api:
+            self.release(*self.UPGRADE, *api, "--set=newCluster=false")
 
 
 class Chart(ChartTest):
@@ -262,6 +345,7 @@ class Chart(ChartTest):
         self.assertGreater(len(commands), 5)
         for command in commands:
             self.assertIn(f" {CHART} ", command)
+            self.assertRegex(command, f"helm install|{KEEP}|--values")
             self.render(*shlex.split(" ".join(re.findall(r"--set\S* \S+", command))))
         self.assertLessEqual(documented_values(), chart_values())
 

@@ -3,6 +3,9 @@
 # The chart refuses wrong types and likely misspellings, except in `options`, and lists other unknown
 # values in its notes. Check your values with `helm template`, because `helm lint` succeeds despite a
 # misspelling. Names that begin with `x-`, `_` or `.` are free for YAML anchors.
+#
+# Give each `helm upgrade` either all your values, or --reset-then-reuse-values. Otherwise Helm
+# forgets the values that the command leaves out.
 
 # 3, 5 or 7. Change it with `helm upgrade`, never with `kubectl scale`.
 # With fewer replicas, a Job first removes the other members. If it fails, see
@@ -39,7 +42,8 @@ existingSecret: ""
 # `tickets-0.tickets-peers` and so on, or the nodes warn about it.
 # Without this value, the nodes accept plain text, and TLS with a self-signed certificate that is valid
 # for ten years. To renew that one, delete `tls.crt` in the chart's Secret, and upgrade.
-tlsSecret: ""
+# An upgrade that would lose this value fails. To give up your certificate, set it to "".
+tlsSecret: null
 
 # Serve the Redis protocol at port 6379.
 redis: false

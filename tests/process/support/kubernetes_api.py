@@ -1,13 +1,27 @@
 """As much of Kubernetes' API as Helm needs for a dry run that looks up objects."""
 
+import base64
 import contextlib
 import http.server
 import json
 import threading
 
-KINDS = {"v1": ("ConfigMap", "PersistentVolumeClaim", "Secret", "Service"),
+KINDS = {"v1": ("ConfigMap", "PersistentVolumeClaim", "Pod", "Secret", "Service"),
          "apps/v1": ("StatefulSet",), "batch/v1": ("CronJob", "Job"),
          "policy/v1": ("PodDisruptionBudget",)}
+RELEASE = "helm.sh/release.v1"
+
+
+def stored(release: dict) -> dict:
+    """Returns the Secret in which Helm would keep the release that a dry run has printed."""
+    text = json.dumps({**release, "info": {**release["info"], "status": "deployed"}})
+    return {"kind": "Secret", "type": RELEASE,
+            "metadata": {"name": f"sh.helm.release.v1.{release['name']}.v{release['version']}"},
+            "data": {"release": base64.b64encode(base64.b64encode(text.encode())).decode()}}
+
+
+def _path(version: str) -> str:
+    return "/api/v1" if version == "v1" else f"/apis/{version}"
 
 
 def _replies(objects):
@@ -18,13 +32,14 @@ def _replies(objects):
                               "versions": [{"groupVersion": version, "version": "v1"}]}
                              for version in KINDS if version != "v1"]}}
     for version, kinds in KINDS.items():
-        replies["/api/v1" if version == "v1" else f"/apis/{version}"] = {
+        replies[_path(version)] = {
             "groupVersion": version, "resources": [
                 {"name": f"{kind.lower()}s", "kind": kind, "namespaced": True} for kind in kinds]}
     for each in objects:
-        name = each["metadata"]["name"]
-        replies[f"/api/v1/namespaces/billing/{each['kind'].lower()}s/{name}"] = each
-    replies["/api/v1/namespaces/billing/secrets"] = {"kind": "SecretList", "items": []}
+        name, version = each["metadata"]["name"], each.get("apiVersion", "v1")
+        replies[f"{_path(version)}/namespaces/billing/{each['kind'].lower()}s/{name}"] = each
+    replies["/api/v1/namespaces/billing/secrets"] = {
+        "kind": "SecretList", "items": [each for each in objects if each.get("type") == RELEASE]}
     return replies
 
 

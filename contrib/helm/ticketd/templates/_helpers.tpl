@@ -93,7 +93,7 @@ volumeMounts:
 {{- if kindIs "bool" $value }}{{ $value = ternary "yes" "no" $value }}{{ end }}
 {{- if kindIs "float64" $value }}{{ $value = toJson $value }}{{ end }}
 {{- if and (eq (lower $name) "found") (eq (toString $value) "yes") }}
-{{- fail "options.found=yes would repeat all numbers after a loss of the volumes. Remove it, or add --set options.found=no. Only for a first installation, add --set newCluster=true" }}
+{{- fail (printf "options.found=yes would repeat all numbers after a loss of the volumes. Remove it from your values file, or %s. A first installation starts its cluster with the value newCluster" (include "ticketd.addToCommand" (list $ (printf "options.%s=no" $name)))) }}
 {{- end }}
 - {name: TICKETD_{{ $name | upper | replace "-" "_" }}, value: {{ quote $value }}}
 {{- end }}

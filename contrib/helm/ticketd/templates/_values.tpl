@@ -19,7 +19,7 @@
       {{- $letters := regexReplaceAll "[-_]" (lower $given) "" }}
       {{- range $names }}
         {{- if regexMatch (include "ticketd.misspellings" (lower .)) $letters }}
-          {{- fail (printf "the chart has no value %[1]s%[2]s. Did you mean %[1]s%[3]s? If Helm has stored the wrong name, remove it with --set %[1]s%[2]s=null" $prefix $given .) }}
+          {{- fail (printf "the chart has no value %[1]s%[2]s. Did you mean %[1]s%[3]s? If Helm has stored the wrong name, %[4]s" $prefix $given . (include "ticketd.addToCommand" (list $ (print $prefix $given "=null")))) }}
         {{- end }}
       {{- end }}
       {{- print " " $prefix $given }}

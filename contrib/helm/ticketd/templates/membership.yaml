@@ -24,18 +24,25 @@
 {{- if and (ge . $previous) (lt . $replicas) }}{{ $removedClaims = append $removedClaims $claim }}{{ end }}
 {{- end }}
 {{- end }}
-{{- $isRunning := lookup "apps/v1" "StatefulSet" $namespace $name | dig "spec" "replicas" 0 }}
+{{- $nodes := lookup "apps/v1" "StatefulSet" $namespace $name }}
+{{- $isRunning := dig "spec" "replicas" 0 $nodes }}
+{{- /* The probes use HTTPS only with tlsSecret. */}}
+{{- $hasTlsSecret := dig "spec" "template" "spec" "containers" list $nodes | toJson | contains `"scheme":"HTTPS"` }}
+{{- $addNew := include "ticketd.addToCommand" (list . "newCluster=true") }}
+{{- $addNotNew := include "ticketd.addToCommand" (list . "newCluster=false") }}
 
 {{- if and $memory (not $isOurs) }}
 {{- fail (printf "the ConfigMap %s belongs to another application, and the chart would replace it. Give the release or that ConfigMap another name" $name) }}
 {{- else if and .Values.newCluster (not .Release.IsInstall) }}
-{{- fail "newCluster=true is only for the first installation. If it stayed, your pipeline would repeat all numbers after this namespace is lost. Remove it from your values, and upgrade with --set newCluster=false" }}
+{{- fail (printf "newCluster=true is only for the first installation. If it stayed, your pipeline would repeat all numbers after this namespace is lost. Remove it from your values file and your pipeline. This one time, %s" $addNotNew) }}
+{{- else if and $hasTlsSecret (not .Release.IsInstall) (kindIs "invalid" .Values.tlsSecret) }}
+{{- fail (printf "the nodes have a tlsSecret, but this upgrade has none, so they would accept plain text. Helm forgets the values that a command leaves out. To keep them all, add --reset-then-reuse-values to your command. To give up the certificate on purpose, %s" (include "ticketd.addToCommand" (list . "tlsSecret="))) }}
 {{- else if and .Release.IsInstall (kindIs "invalid" .Values.newCluster) (not $claims) }}
-{{- fail "is this the first installation? If no number was ever issued, add --set newCluster=true, this one time. If the volumes or the namespace were lost, add --set newCluster=false, and restore a backup: see docs/invoices/resume.md" }}
+{{- fail (printf "is this the first installation? If no number was ever issued, %s, this one time. If the volumes or the namespace were lost, %s, and restore a backup: see docs/operating/kubernetes.md#recovery-and-restore" $addNew $addNotNew) }}
 {{- else if and $previous .Values.newCluster (not $claims) }}
-{{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, install with --set newCluster=false. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $namespace $name) }}
+{{- fail (printf "%s was installed before, and its volumes are gone. To restore a backup, %s. To start at 1 again, first run: kubectl delete configmap --namespace %s %s" $name $addNotNew $namespace $name) }}
 {{- else if and $claims (ne $previous $replicas) (or .Values.maintenance (not $isRunning)) }}
-{{- fail (printf "only running nodes can change their number. Use --set replicas=%d now, and upgrade afterward" $previous) }}
+{{- fail (printf "only running nodes can change their number. For now, %s. Change replicas when the nodes run" (include "ticketd.addToCommand" (list . (printf "replicas=%d" $previous)))) }}
 {{- else if $removedClaims }}
 {{- fail (printf "new nodes need empty volumes. Delete those of the removed members, and try again: kubectl delete pvc --namespace %s %s" $namespace (join " " $removedClaims)) }}
 {{- end }}

@@ -12,7 +12,7 @@
 {{- $permissions := (splitn " " 3 $line)._2 | default $default }}
 {{- /* In a Secret from 1.3.0, `app` lacks `lock`. An upgrade gives no token more permissions. */}}
 {{- if not (has $permissions (list $default (trimSuffix " lock" $default))) }}
-{{- fail (printf "users.%s is no longer set, so its token would get the permissions %q. Set it to the permissions that you want, or remove the user with --set users.%s=" $user $default $user) }}
+{{- fail (printf "users.%s is no longer set, so its token would get the permissions %q. Set it to the permissions that you want. To remove the user, %s" $user $default (include "ticketd.addToCommand" (list $ (printf "users.%s=" $user)))) }}
 {{- end }}
 {{- $_ := set $users $user $permissions }}
 {{- end }}
