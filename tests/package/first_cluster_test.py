@@ -88,7 +88,9 @@ class FirstCluster(unittest.TestCase):
             {re.sub("ticketd series resume .*", export, rehearsal)}"""))
 
     def rehearse_a_recovery(self) -> None:
-        rehearsal, = blocks(section("docs/operating/backups.md", "Rehearse a recovery"))
+        text = section("docs/operating/backups.md", "Rehearse a restore")
+        recover, = re.findall("`(ticketd recover .*?)`", text)
+        rehearsal = re.sub("ticketd restore .*", recover, blocks(text)[0])
         printed = self.network.type(f"""PATH={BUILD}:$PATH
             mkdir rehearsal && cd rehearsal
             ssh root@{WITH_TLS[2]} systemctl disable --now ticketd
