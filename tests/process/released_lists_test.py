@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""The commands, options and metrics that the last release lists still exist. The manual leaves these
-lists to `--help-all` and /metrics, so released_manual_test.py does not see them."""
+"""The commands, options and metrics that the last release lists still exist. The manual leaves
+these lists to `--help-all` and /metrics, so released_manual_test.py does not see them."""
 
 import re
 import unittest
