@@ -7,6 +7,7 @@
 #include "base/text/text_file.h"
 #include "base/unix_address.h"
 #include "services/ticket/change.h"
+#include "services/timestamp/request.h"
 
 namespace ticketd::cli {
 namespace {
@@ -39,6 +40,13 @@ Result<std::string> parse_keys(const std::string& entry) {
   return entry;
 }
 
+/// Returns the largest number that the option accepts. --count has a lower one for timestamps.
+std::uint64_t maximum_of(Option option, const Given& given) {
+  const bool takes_timestamps = given.command == CommandName::kTimestamp || given.has("timestamps");
+  return option == Option("count") && takes_timestamps ? timestamp::kCountMax
+                                                       : option->accepts.most;
+}
+
 }  // namespace
 
 Values::Values(const Given& texts) : given(texts) {
@@ -68,7 +76,7 @@ std::uint64_t Values::number(Option option) {
   const auto parse = form == "MS"   ? parse_milliseconds
                      : form == "MB" ? parse_megabytes
                                     : parse_number;
-  return parsed(option, parse(text(option), least, most)) * unit;
+  return parsed(option, parse(text(option), least, maximum_of(option, given))) * unit;
 }
 
 std::size_t Values::choice(Option option) {

@@ -73,9 +73,6 @@ void check_node(Values& values);
 /// Checks the files whose names are given in the options of a node.
 void check_files(const Surroundings& surroundings, Values& values);
 
-/// Returns --count, which has a lower limit for timestamps (options.cpp).
-std::uint64_t timestamp_count(Values& values);
-
 /// Each of these functions parses the options of one command, in a file options_*.cpp.
 BenchCommand bench_command(Values& values);
 CopyTreeCommand copy_tree_command(Values& values);

@@ -16,7 +16,6 @@
 #include "cli/options/values.h"
 #include "net/access/file.h"
 #include "raft/configuration.h"
-#include "services/timestamp/request.h"
 
 namespace ticketd::cli {
 namespace {
@@ -262,7 +261,7 @@ Command command_of(Values& values) {
     case CommandName::kNext:
       return next_command(values);
     case CommandName::kTimestamp:
-      return TimestampCommand{target(values), timestamp_count(values)};
+      return TimestampCommand{target(values), values.fields.next.count};
     case CommandName::kGet:
       return GetCommand{target(values), sequence_argument(values), given.flag("stale")};
     case CommandName::kList:
@@ -311,10 +310,6 @@ std::vector<std::string> files_of(const Given& given) {
 }
 
 }  // namespace
-
-std::uint64_t timestamp_count(Values& values) {
-  return values.parsed("count", parse_number(values.text("count"), 1, timestamp::kCountMax));
-}
 
 bool has_fault(const Given& given, const std::string& subject) {
   Values values(given);

@@ -74,7 +74,6 @@ void check_timestamps(Values& values) {
   constexpr Option kOthers[] = {"sequence", "keys",    "idempotent", "series",
                                 "locks",    "command", "target",     "zookeeper"};
   for (const Option other : kOthers) exclude("timestamps", other, values);
-  if (values.given.has("timestamps")) timestamp_count(values);
 }
 
 bool is_word(const std::string& text) {

@@ -64,7 +64,12 @@ TEST_CASE("client commands accept several --peer options, each with one or more 
   CHECK(parsed<NextCommand>("next").target.timeout.count() == 5000);
   CHECK(parsed<TimestampCommand>("timestamp").count == 1);
   CHECK(parsed<TimestampCommand>("timestamp --count 1000 --peer a:1").count == 1000);
-  CHECK(fault("timestamp --count 1001").contains("from 1 to 1000,"));
+  for (const std::string count : {"0", "1001", "1000001", "ten"}) {
+    CAPTURE(count);
+    CHECK(fault("timestamp --count " + count).contains("from 1 to 1000,"));
+    CHECK(fault("bench --timestamps --count " + count).contains("from 1 to 1000,"));
+  }
+  CHECK(fault("next --count 0").contains("from 1 to 1000000,"));
   CHECK(fault("timestamp --idempotency-key k").contains("'next'"));
   CHECK(fault("timestamp orders").contains("orders"));
   CHECK_FALSE(parsed<StatusCommand>("status").json);
