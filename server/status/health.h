@@ -40,8 +40,7 @@ struct Fault {
 
 /// The next step for a member that does not answer.
 inline constexpr std::string_view kStepIfSilent =
-    "start it, or check its log and its network; if it is lost, see \"Replace a machine\" in "
-    "docs/operating/running.md";
+    "start it again, or check its log and its network";
 
 Health health_of(const StatusView& view);
 /// Returns a fault for each voter that `node` cannot rely on. Only a leader knows which voters lag.

@@ -54,6 +54,10 @@ std::string role_name(const net::StatusReply& node) {
   return self != nullptr && self->member.voter ? "follower" : "learner";
 }
 
+bool MemberRow::is_silent() const {
+  return !unreachable.empty() || last_heard_us.value_or(kSilentUs) >= kSilentUs;
+}
+
 std::vector<MemberRow> merged_members(const StatusView& view) {
   std::vector<MemberRow> rows;
   const net::MemberView* leader =
@@ -270,7 +274,7 @@ std::string traffic_text(const metrics::Traffic& traffic) {
 
 /// Describes the active log format, and what prevents a newer one.
 std::string format_text(const StatusView& view) {
-  const std::string news = log_format_note(view);
+  const std::string news = without_impossible_step(view, log_format_note(view));
   return formatted("log format {}{}", number(view.node.log_format),
                    news.empty() ? "" : "; " + news);
 }
@@ -368,7 +372,9 @@ std::string header(const StatusView& view) {
   if (const std::uint64_t at = last_backup_s(node); at > 0) add("backup", "last one at " + utc(at));
   add("certificates", certificate_text(view));
   add("access", access_text(view));
-  for (const ServicePart& part : view.parts) add(part.name, part.summary(node));
+  for (const ServicePart& part : view.parts) {
+    add(part.name, without_impossible_step(view, part.summary(node)));
+  }
   for (const std::string& text : round_trips_text(round_trips_of(view))) add("network", text);
   return table(lines, 2);
 }

@@ -31,6 +31,9 @@ struct MemberRow : net::MemberView {
   /// Time since the leader last received a message from this member. If no message has arrived yet,
   /// the time since the leader started. 0 if unknown.
   std::uint64_t silent_us = 0;
+
+  /// Returns true if the member cannot be reached, or has sent nothing for a few seconds.
+  bool is_silent() const;
 };
 
 inline std::string name_of(const net::MemberView& view) {

@@ -178,38 +178,73 @@ std::string leader_note(const StatusView& view) {
     return formatted("the leader's status is missing: try again, or ask node {} itself",
                      number(view.node.leader->node));
   }
-  return "only a majority of the voters can elect a leader: start them, and check the network "
-         "between them; if most of them are lost, see docs/operating/recovery.md";
+  return "only a majority of the voters can elect a leader: start the missing ones again. If they "
+         "run, check the network, and ask them for their status, because this node may be cut off";
 }
 
-/// Names what stops numbers now, and then the voters that have failed.
-std::vector<std::string> outage_notes(const StatusView& view) {
-  const net::StatusReply& best = view.leader ? *view.leader : view.node;
-  std::vector<std::string> notes{view.node.fenced, leader_note(view), pause_note(best)};
-  if (std::string note = operator_pause_note(best); note != notes.back()) {
-    notes.push_back(std::move(note));
+/// Says what to do if missing members cannot start again. Only a leader can replace a member.
+std::vector<std::string> lost_disk_notes(const StatusView& view,
+                                         const std::vector<MemberRow>& members) {
+  if (!view.leader) {
+    if (view.node.leader) return {};
+    return {
+        "if fewer than half of the voters have lost their disks, start the others first. Once "
+        "there is a leader, this status says how to replace the lost ones",
+        "if half of the voters or more have lost their disks, the cluster needs a recovery: read "
+        "`ticketd recover --help`, and \"Continue with one node\" in docs/operating/recovery.md"};
   }
-  for (const auto& [sentence, step] : voter_faults(best)) {
-    if (!step.empty()) notes.push_back(sentence + ": " + std::string(step));
+  const auto leader = std::ranges::find(members, view.leader->self,
+                                        [](const MemberRow& row) { return row.member.id; });
+  if (leader == members.end()) return {};
+  std::vector<std::string> notes;
+  for (const MemberRow& row : members) {
+    const raft::Member& member = row.member;
+    const bool has_successor = std::ranges::any_of(members, [&member](const MemberRow& other) {
+      return other.member.id.node == member.id.node && other.member.promote && !other.member.voter;
+    });
+    if (!row.is_silent() || has_successor || member.id == leader->member.id) continue;
+    notes.push_back(formatted(
+        "if {} has lost its disk, replace it: {}run `ticketd join {} --id {} --replace{}` there, "
+        "with its usual options. For a new machine, see \"Replace a machine\" in "
+        "docs/operating/running.md",
+        name_of(row),
+        member.voter ? "start it on an empty directory if it has a --cluster list, or else " : "",
+        escaped(leader->member.addresses.peer), number(member.id.node),
+        member.voter ? "" : " --learner"));
   }
   return notes;
 }
 
-}  // namespace
-
-std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
-  std::map<std::string, std::vector<std::string>> versions, levels;
-  const std::vector<MemberRow> members = merged_members(view);
-  std::vector<std::string> notes = outage_notes(view);
+/// Names the members that have failed, and how to get them back. No step needs a missing leader.
+std::vector<std::string> outage_notes(const StatusView& view,
+                                      const std::vector<MemberRow>& members) {
+  std::vector<std::string> notes{view.node.fenced, leader_note(view)};
+  for (const auto& [sentence, step] : voter_faults(view.leader ? *view.leader : view.node)) {
+    if (!step.empty()) notes.push_back(sentence + ": " + std::string(step));
+  }
+  for (const MemberRow& row : members) {
+    if (row.unreachable.empty()) continue;
+    notes.push_back(formatted("{} cannot be reached at {}: {}; {}", name_of(row),
+                              escaped(row.member.addresses.peer), row.unreachable, kStepIfSilent));
+  }
+  notes.append_range(learner_notes(view));
+  notes.append_range(lost_disk_notes(view, members));
   notes.append_range(copy_notes(members));
+  return notes;
+}
+
+/// Names all other problems, with steps that assume a leader.
+std::vector<std::string> upkeep_notes(const StatusView& view, const std::vector<MemberRow>& members,
+                                      std::uint64_t now_s) {
+  std::map<std::string, std::vector<std::string>> versions, levels;
+  const net::StatusReply& best = view.leader ? *view.leader : view.node;
+  std::vector<std::string> notes{pause_note(best)};
+  if (std::string note = operator_pause_note(best); note != notes.back()) {
+    notes.push_back(std::move(note));
+  }
   for (std::string& note : machine_notes(members, now_s)) notes.push_back(std::move(note));
   for (const MemberRow& row : members) {
     const std::string node = number(row.member.id.node);
-    if (!row.unreachable.empty()) {
-      notes.push_back(formatted("node {} cannot be reached at {}: {}; {}", node,
-                                escaped(row.member.addresses.peer), row.unreachable,
-                                kStepIfSilent));
-    }
     if (!row.status) continue;
     if (row.status->space_low) {
       notes.push_back(formatted(
@@ -233,7 +268,6 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
     if (!row.status->version.empty()) versions[row.status->version].push_back(node);
     levels[to_string(row.status->durability)].push_back(node);
   }
-  for (std::string& note : learner_notes(view)) notes.push_back(std::move(note));
   notes.insert(notes.end(),
                {replaced_note(members),
                 differences(versions, "runs", "run", "upgrade the older nodes, one by one"),
@@ -245,9 +279,26 @@ std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s
                {timestamps_note(view.node), behind_note(view.node), shut_note(view.node),
                 open_pause_note(view.node), range_note(view.node), growth_note(view.node, now_s),
                 backup_note(last_backup_s(view.node), now_s)});
+  return notes;
+}
+
+}  // namespace
+
+std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s) {
+  const std::vector<MemberRow> members = merged_members(view);
+  std::vector<std::string> notes = outage_notes(view, members);
+  for (std::string& note : upkeep_notes(view, members, now_s)) {
+    notes.push_back(without_impossible_step(view, std::move(note)));
+  }
   std::erase(notes, "");
   std::erase(notes, health_of(view).sentence);
   return notes;
+}
+
+std::string without_impossible_step(const StatusView& view, std::string note) {
+  const std::size_t command = note.find("`ticketd ");
+  if (view.leader || command == std::string::npos) return note;
+  return note.substr(0, note.rfind(": ", command));
 }
 
 }  // namespace ticketd::status

@@ -13,4 +13,8 @@ namespace ticketd::status {
 /// the sentence of health_of(), which alone decides whether a check fails. `now_s` is Unix time.
 std::vector<std::string> warnings_of(const StatusView& view, std::uint64_t now_s);
 
+/// Commands for a running cluster need a leader. So if no leader has answered, this cuts the step
+/// from a note of the form "PROBLEM: ... `ticketd ...`". Returns any other note unchanged.
+std::string without_impossible_step(const StatusView& view, std::string note);
+
 }  // namespace ticketd::status

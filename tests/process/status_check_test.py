@@ -100,8 +100,10 @@ class Warnings(ProcessTest):
         wait_until(lambda: f"node {dead.id} cannot be reached at" in str(follower.status()),
                    "the loss to be seen")
         self.assertRegex(self.assert_exit(1, follower.ticketd("status", "--check")).out,
-                         f"^at risk.*\nwarning: 1 series is paused.*`ticketd series resume NAME`\n"
-                         f"warning: node {dead.id} cannot be reached at .*; start it")
+                         "^at risk.*\n"
+                         f"warning: node {dead.id} cannot be reached at .*; start it again.*\n"
+                         f"warning: if node {dead.id} has lost its disk, replace it.*\n"
+                         "warning: 1 series is paused.*`ticketd series resume NAME`\n")
         self.assertIn("ticketd series resume NAME", page(follower).texts["attention"])
         wait_until(lambda: re.findall(r'(?m)^ticketd_peer_lag_entries{peer="(\d)"}',
                                       curl(leader.url + "metrics").text) == [str(follower.id)],
@@ -109,6 +111,12 @@ class Warnings(ProcessTest):
         for node in (leader, follower):
             self.assertEqual([(None, None)], [(each["match_index"], each["lag"]) for each in
                                               node.status()["members"] if each["id"] == dead.id])
+        follower.pause()
+        wait_until(lambda: leader.status()["leader"] is None, "the loss of the majority")
+        for text in (leader.ticketd("status", "--check").out, leader.ticketd("status").out,
+                     page(leader).texts["attention"]):
+            self.assertRegex(text, "(?s)start it again.*replace.*recovery.*1 series is paused")
+            self.assertNotRegex(text, "ticketd (backup|series|join)")
 
 
 if __name__ == "__main__":

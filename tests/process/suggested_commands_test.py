@@ -11,6 +11,7 @@ If no test can run it, give the reason in NOT_FOLLOWED."""
 
 import os
 import re
+import shutil
 import tempfile
 import unittest
 from pathlib import Path
@@ -39,7 +40,7 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 NOT_FOLLOWED = {
     "the message only mentions the command": {
         "admission": "verify", "commands_lock": "lock", "commands_recover": "verify",
-        "commands_restore": "restore", "number_list": "list",
+        "commands_restore": "restore", "number_list": "list", "monitor_metrics": "next",
         "principal": "import, series continue", "commands_drop_verify": "recover",
         "commands_keep": "join, recover", "keep": "keep", "option_sources": "found"},
     "backup_test.py repeats the restore": {
@@ -287,6 +288,22 @@ class SuggestedCommands(ProcessTest):
         others[1].kill()
         self.assert_works(message, "drop", node=others[1])
         self.cluster.wait_voters(1, 2)
+
+    @follows(warnings="join, recover")
+    def test_the_status_says_how_to_replace_a_disk_and_how_to_recover(self):
+        def advice(beginning):
+            return wait_until(lambda: re.search(beginning + ".*",
+                                                self.node.ticketd("status", "--check").out),
+                              beginning)[0]
+        voters = [self.cluster.add(2).join(self.node.start()), self.cluster.add(3).join(self.node)]
+        learner = self.cluster.add(4).join(self.node, "--learner")
+        for lost, line in ((voters[0], VOTER), (learner, "stays a learner")):
+            lost.kill()
+            shutil.rmtree(lost.directory)
+            follow_to_start(advice(f"if node {lost.id} has lost its disk"), "join", lost)
+            lost.wait_line(line)
+        self.cluster.kill(*voters)
+        self.assertIn("--forward", self.assert_works(advice("needs a recovery"), "recover").out)
 
     @follows(answers="import")
     def test_a_sequence_that_is_behind_is_moved_forward(self):

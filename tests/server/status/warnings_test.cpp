@@ -76,10 +76,12 @@ TEST_CASE("each problem is shown once with its next step, whatever else is wrong
       view.leader = view.node;
       problem.cause(view);
       other.cause(view);
+      const bool is_possible = view.leader || !problem.step.contains("resume");
+      const std::string_view step = is_possible ? problem.step : "";
       Notes lines = warnings_of(view, kNow);
       lines.push_back(health_of(view).sentence);
-      const auto count = std::ranges::count_if(lines, [&problem](const std::string& line) {
-        return line.contains(problem.subject) && line.contains(problem.step);
+      const auto count = std::ranges::count_if(lines, [&](const std::string& line) {
+        return line.contains(problem.subject) && line.contains(step);
       });
       CAPTURE(problem.subject);
       CAPTURE(other.subject);
@@ -95,8 +97,49 @@ TEST_CASE("a node without a leader says what an election needs") {
   view.node.leader.reset();
   for (net::MemberView& member : view.node.members) member.match_index.reset();
   view.node.last_index = raft::Index(5'000);
-  REQUIRE(warnings_of(view, kNow).size() == 1);
-  CHECK(warnings_of(view, kNow)[0].starts_with("only a majority of the voters can elect"));
+  const Notes notes = warnings_of(view, kNow);
+  REQUIRE(notes.size() == 3);
+  CHECK(notes[0].starts_with("only a majority of the voters can elect"));
+  CHECK(notes[1].contains("replace the lost ones"));
+  CHECK(notes[2].contains("`ticketd recover --help`"));
+}
+
+TEST_CASE("without a leader, the status names each problem, but no command that needs a leader") {
+  for (const series::Totals& totals : {
+           series::Totals{.series = 2, .paused_series = 2, .series_paused_by_operator = 1},
+           series::Totals{.series = 2, .is_paused = true, .nearly_full_series = 1},
+       }) {
+    StatusView view = healthy();
+    view.node.time_s = kNow;
+    view.node.log_format = 3;
+    view.node.services = {{series::kServiceNumber, encode(totals)}};
+    view.node.members[0].status->last_backup_s = 0;
+    view.node.members[1].unreachable = "Connection refused";
+    view.leader.reset();
+    for (const bool knows_leader : {true, false}) {
+      if (!knows_leader) view.node.leader.reset();
+      const Notes notes = warnings_of(view, kNow);
+      CHECK(std::ranges::contains(notes, "no backup so far"));
+      CHECK_FALSE(status_text(view).contains("`ticketd "));
+      for (const std::string& note : notes) {
+        CAPTURE(note);
+        CHECK(note.contains("`ticketd ") == note.contains("`ticketd recover --help`"));
+      }
+    }
+  }
+}
+
+TEST_CASE("a missing member gets the command that replaces it, until it has a successor") {
+  StatusView view = healthy();
+  change(view, 2, [](net::MemberView& member) { member.last_heard_us = kSilentUs; });
+  CHECK(warnings_of(view, kNow).at(1).contains("`ticketd join 10.0.0.1:9000 --id 3 --replace`"));
+  net::MemberView successor = testing::member(3);
+  successor.member.id.incarnation = raft::Incarnation(9);
+  successor.member.voter = false;
+  successor.member.promote = true;
+  view.node.members.push_back(successor);
+  view.leader = view.node;
+  for (const std::string& note : warnings_of(view, kNow)) CHECK_FALSE(note.contains("--replace"));
 }
 
 TEST_CASE("a running copy is reported once, and only by members that still answer") {
@@ -182,9 +225,11 @@ TEST_CASE("a verification is overdue after a member has run for two intervals wi
 TEST_CASE("an unreachable member is reported with its address and the reason") {
   StatusView view = healthy();
   change(view, 1, [](net::MemberView& member) { member.unreachable = "Connection refused"; });
-  CHECK(warnings_of(view, kNow) ==
-        Notes{"node 2 cannot be reached at 10.0.0.2:9000: Connection refused; " +
-              std::string(kStepIfSilent)});
+  const Notes notes = warnings_of(view, kNow);
+  REQUIRE(notes.size() == 2);
+  CHECK(notes[0] == "node 2 cannot be reached at 10.0.0.2:9000: Connection refused; " +
+                        std::string(kStepIfSilent));
+  CHECK(notes[1].starts_with("if node 2 has lost its disk, replace it"));
 }
 
 TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the --cluster list") {
@@ -192,7 +237,9 @@ TEST_CASE("`ticketd remove` is suggested for a silent voter that is not on the -
   const auto silent_for = [&view](std::optional<std::uint64_t> heard_us) {
     change(view, 2, [heard_us](net::MemberView& each) { each.last_heard_us = heard_us; });
     Notes notes = warnings_of(view, kNow);
-    std::erase_if(notes, [](const std::string& note) { return note.ends_with(kStepIfSilent); });
+    std::erase_if(notes, [](const std::string& note) {
+      return note.ends_with(kStepIfSilent) || note.contains("--replace");
+    });
     return notes;
   };
   CHECK(silent_for(7'200'000'000).empty());
@@ -216,9 +263,11 @@ TEST_CASE("the status warns about a learner that is out of date") {
   change(view, 2, [](net::MemberView& member) { member.member.voter = false; });
   CHECK(warnings_of(view, kNow).empty());
   change(view, 2, [](net::MemberView& member) { member.last_heard_us = 40'000'000; });
-  CHECK(warnings_of(view, kNow) ==
-        Notes{"node 3 silent for 40 s: this learner's copy of the data is out of date; " +
-              std::string(kStepIfSilent)});
+  const Notes notes = warnings_of(view, kNow);
+  REQUIRE(notes.size() == 2);
+  CHECK(notes[0] == "node 3 silent for 40 s: this learner's copy of the data is out of date; " +
+                        std::string(kStepIfSilent));
+  CHECK(notes[1].contains("--id 3 --replace --learner`"));
 }
 
 TEST_CASE("a member that is low on space is reported, with advice on what to do") {
