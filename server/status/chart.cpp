@@ -63,9 +63,11 @@ std::string outages(const std::vector<metrics::Traffic>& steps) {
   return text;
 }
 
-/// Returns the smallest of 1, 2, 5, 10, 20, 50... that is at least `value`.
+/// Returns the smallest of 2, 4, 6, 10, 20, 50, 100... that is at least `value`. All are even, so
+/// that the middle of an axis is a whole number.
 double round_scale(double value) {
-  double power = 1;
+  if (value <= 6) return std::max(2.0, 2 * std::ceil(value / 2));
+  double power = 10;
   while (true) {
     for (const double factor : {1, 2, 5}) {
       if (factor * power >= value) return factor * power;

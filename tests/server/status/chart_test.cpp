@@ -38,7 +38,19 @@ TEST_CASE("a chart line has gaps for outages and for intervals without data") {
 TEST_CASE("the ticket axis of a chart ends at a round number above the maximum") {
   const std::string markup = charts({{.seconds = 5, .tickets = 6'100}}, {}).take();
   CHECK(markup.contains("<span>2,000</span><span>1,000</span>"));
-  CHECK(charts({Traffic{}}, {}).take().contains("<span>1</span><span>0.5</span>"));
+  CHECK(charts({Traffic{}}, {}).take().contains("<span>2</span><span>1</span>"));
+}
+
+TEST_CASE("an axis has only whole numbers, and reaches the total") {
+  for (std::uint64_t total = 0; total <= 500; ++total) {
+    CAPTURE(total);
+    const std::string markup = chart({"Documents", total, {0}, "March", "June"}).take();
+    const std::string_view begin = "<p aria-hidden=\"true\"><span>";
+    const std::uint64_t top = std::stoull(markup.substr(markup.find(begin) + begin.size()));
+    CHECK(top >= total);
+    CHECK(top % 2 == 0);
+    CHECK(markup.contains("</span><span>" + std::to_string(top / 2) + "</span><span>0<"));
+  }
 }
 
 TEST_CASE("a total rises by an equal part at each of its times") {
