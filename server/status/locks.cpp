@@ -67,14 +67,14 @@ Json locks_json(const net::StatusReply& node) {
 }
 
 /// If no lock is held, returns an empty placeholder that the page's script can replace later.
-Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
+Html locks_html(const net::StatusReply& node, const Viewer& viewer) {
   Html out;
   out << "<div id=\"locks\" data-live>";
   if (node.locks_held > 0) {
     Html rows;
     std::size_t shown = 0;
     while (shown < node.locks.size() && rows.size() < kLockRowsBytes) {
-      rows << lock_row(node.locks[shown++], now_s);
+      rows << lock_row(node.locks[shown++], viewer.now_s);
     }
     // Reuse the CSS class "members", which makes the rows wrap on a narrow screen.
     out << "<section><h2>Locks</h2><table class=\"members\"><thead><tr><th scope=\"col\">Lock</th>"
@@ -83,7 +83,10 @@ Html locks_html(const net::StatusReply& node, std::uint64_t now_s) {
            "<th scope=\"col\" class=\"n\">Waiting</th>"
            "<th scope=\"col\" class=\"n\">Expires</th></tr></thead><tbody>"
         << rows << "</tbody></table><p class=\"soft\">" << locks_summary(node) << ".";
-    if (shown < node.locks_held) out << " <a href=\"lock\">List the locks</a>";
+    if (shown < node.locks_held) {
+      out << " This is only a part of the list.";
+      if (viewer.may_list_locks) out << " <a class=\"unprinted\" href=\"lock\">List the locks</a>";
+    }
     out << "</p></section>";
   }
   out << "</div>";

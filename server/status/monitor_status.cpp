@@ -4,6 +4,7 @@
 
 #include "base/text/times.h"
 #include "http/exchange.h"
+#include "http/routes/parameters.h"
 #include "server/status/monitor.h"
 #include "server/status/page.h"
 
@@ -81,7 +82,15 @@ void Monitor::status(std::function<void(http::Response)> done) {
 
 void Monitor::status_page(const http::Exchange& exchange, ticket::Listing sequences,
                           std::function<void(http::Response)> done) {
-  const auto show = [done = std::move(done)](status::Page page) {
+  static constexpr std::string_view kFilters[] = {"series", "document"};
+  const http::Parameters given(exchange.request(), {.names = kFilters});
+  const auto show = [series_prefix = given.text("series").value_or(""),
+                     document = given.text("document").value_or(""),
+                     may_list_locks = exchange.may(access::Permission::kLock, {"", true}),
+                     done = std::move(done)](status::Page page) {
+    page.series_prefix = series_prefix;
+    page.document = document;
+    page.may_list_locks = may_list_locks;
     page.now_s = page.view.node.time_s;
     done({.body = status::html_of(page),
           .type = http::ContentType::kHtml,

@@ -126,10 +126,6 @@ Html notes(const StatusView& view, const Health& health, std::uint64_t now_s) {
 
 // --- Members -------------------------------------------------------------------------------------
 
-bool is_silent(const MemberRow& row) {
-  return !row.unreachable.empty() || row.last_heard_us.value_or(kSilentUs) >= kSilentUs;
-}
-
 std::string heard_text(const MemberRow& row) {
   if (!row.last_heard_us) return "never";
   const std::uint64_t seconds = *row.last_heard_us / 1'000'000;
@@ -145,7 +141,7 @@ Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
   const std::string& address = row.member.addresses.of("http");
   const std::uint64_t id = row.member.id.node.value;
   Html out;
-  if (is_silent(row)) {
+  if (row.is_silent()) {
     out << "<tr class=\"silent\">";
   } else {
     out << "<tr>";
@@ -162,7 +158,7 @@ Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
       << (row.status && row.status->tls ? to_string(row.status->tls->mode) : "-")
       << "</td><td class=\"n\" data-is=\"Entries behind\">"
       << (row.lag ? number(*row.lag) : "unknown") << "</td><td class=\"n\" data-is=\"Last heard\">"
-      << (is_silent(row) ? "\u26a0 " : "") << heard_text(row)
+      << (row.is_silent() ? "\u26a0 " : "") << heard_text(row)
       << "</td><td class=\"n\" data-is=\"Verified\">" << verified_text(row, now_s)
       << "</td><td class=\"n\" data-is=\"Free space\">"
       << (row.status ? size(row.status->free_bytes) : "-") << "</td></tr>";
@@ -171,7 +167,7 @@ Html member(const StatusView& view, const MemberRow& row, std::uint64_t now_s) {
 
 Html members(const StatusView& view, std::uint64_t now_s) {
   std::vector<MemberRow> rows = merged_members(view);
-  std::stable_partition(rows.begin(), rows.end(), is_silent);
+  std::ranges::stable_partition(rows, &MemberRow::is_silent);
   Html out;
   out << "<section id=\"members\" data-live><h2>Members</h2><table class=\"members\"><thead><tr>"
          "<th scope=\"col\">Node</th><th scope=\"col\">Role</th><th scope=\"col\">Address</th>"
@@ -181,6 +177,26 @@ Html members(const StatusView& view, std::uint64_t now_s) {
          "<th scope=\"col\" class=\"n\">Free space</th></tr></thead><tbody>";
   for (const MemberRow& row : rows) out << member(view, row, now_s);
   out << "</tbody></table></section>";
+  return out;
+}
+
+// --- Series --------------------------------------------------------------------------------------
+
+Html in_quotes(std::string_view text) {
+  return Html() << "\u201c<bdi>" << visible(text) << "</bdi>\u201d";
+}
+
+/// Names the filters of the section about series, which no form shows.
+Html series_selection(const Page& page) {
+  Html out;
+  if (!page.series_prefix.empty()) {
+    out << "<p class=\"notice\">This page has only a part of the series: the names that start with "
+        << in_quotes(page.series_prefix) << ".</p>";
+  }
+  if (!page.document.empty()) {
+    out << "<p class=\"notice\">This page has only the documents that match "
+        << in_quotes(page.document) << ".</p>";
+  }
   return out;
 }
 
@@ -243,6 +259,19 @@ Html search(const std::string& prefix) {
   return out;
 }
 
+/// Says what the table leaves out, because a printout has neither the form nor the links.
+Html printed_selection(const ticket::Listing& listing, bool more) {
+  Html out;
+  if (listing.prefix.empty() && listing.after.empty() && !more) return out;
+  out << "<p class=\"printed\">This is only a part of the list.";
+  if (!listing.prefix.empty()) {
+    out << " It has only names that start with " << in_quotes(listing.prefix) << ".";
+  }
+  if (!listing.after.empty()) out << " It begins after " << in_quotes(listing.after) << ".";
+  if (more) out << " More sequences follow its last row.";
+  return out << "</p>";
+}
+
 /// Returns the table of sequences. If their names are long, leaves some rows for the next page.
 Html sequences(const Page& page) {
   const bool at_beginning = page.listing.prefix.empty() && page.listing.after.empty();
@@ -256,7 +285,8 @@ Html sequences(const Page& page) {
   const bool more = page.more || shown < page.sequences.size();
   Html out;
   out << "<section><h2>Sequences</h2>" << search(page.listing.prefix)
-      << "<div id=\"rows\" data-live><table><thead><tr><th scope=\"col\">Sequence</th>"
+      << "<div id=\"rows\" data-live>" << printed_selection(page.listing, more)
+      << "<table><thead><tr><th scope=\"col\">Sequence</th>"
          "<th scope=\"col\" class=\"n\">Last number</th></tr></thead><tbody>"
       << rows << "</tbody></table>";
   if (shown == 0) {
@@ -277,12 +307,12 @@ std::string html_of(const Page& page) {
   out << head(banner, page) << "<body>" << sentence(banner, health)
       << "<section id=\"lost\" role=\"status\" hidden></section><main>"
       << node_line(page.view, page.now_s) << notes(page.view, health, page.now_s)
-      << members(page.view, page.now_s) << page.section
+      << members(page.view, page.now_s) << series_selection(page) << page.section
       << "<section id=\"traffic\" data-live><h2>The last 15 minutes</h2>"
       << charts(page.steps, last_minute(page.view)) << "</section>"
       << round_trips_html(round_trips_of(page.view)) << space(page.view.node);
   for (const ServicePart& part : page.view.parts) {
-    if (part.html != nullptr) out << part.html(page.view.node, page.now_s);
+    if (part.html != nullptr) out << part.html(page.view.node, {page.now_s, page.may_list_locks});
   }
   out << (page.listing.limit == 0 ? Html() : sequences(page))
       << "</main><footer id=\"time\" data-live>As of " << time_of_day(page.now_s)

@@ -26,8 +26,12 @@ struct Page {
   std::optional<std::uint64_t> unnamed;
   /// The section of a service whose data needs a permission (server::Monitor::Section).
   Html section;
+  /// The parameters `series` and `document`, by which that section selects.
+  std::string series_prefix, document;
   /// True if the URL has a query, such as a search.
   bool has_query = false;
+  /// See Viewer::may_list_locks.
+  bool may_list_locks = false;
   /// The current Unix time.
   std::uint64_t now_s = 0;
 };

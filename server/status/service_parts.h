@@ -11,6 +11,13 @@
 
 namespace ticketd::status {
 
+/// When the status page is shown, and which links its user may follow.
+struct Viewer {
+  std::uint64_t now_s = 0;
+  /// True if the user has the permission `lock` for all names.
+  bool may_list_locks = false;
+};
+
 /// Formats what a service has reported with services::Service::status(), which it finds with
 /// net::StatusReply::status_of(). Must escape users' text.
 struct ServicePart {
@@ -23,7 +30,7 @@ struct ServicePart {
   std::string (*details)(const net::StatusReply& node) = nullptr;
   /// Optional. Returns its element of the page. With an id and the attribute data-live, the page
   /// keeps the element up to date.
-  Html (*html)(const net::StatusReply& node, std::uint64_t now_s) = nullptr;
+  Html (*html)(const net::StatusReply& node, const Viewer& viewer) = nullptr;
 };
 
 /// Returns the parts of this program's services, in the order in which they are shown.

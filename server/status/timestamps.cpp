@@ -34,7 +34,7 @@ std::string timestamps_summary(const net::StatusReply& node) {
 }
 
 /// Without timestamps, returns an empty placeholder that the page's script can replace later.
-Html timestamps_html(const net::StatusReply& node, std::uint64_t /*now_s*/) {
+Html timestamps_html(const net::StatusReply& node, const Viewer& /*viewer*/) {
   Html out;
   out << "<div id=\"timestamps\" data-live>";
   if (const std::string summary = timestamps_summary(node); !summary.empty()) {

@@ -18,7 +18,7 @@ std::string summary(const net::StatusReply& node) {
   return count_of(node) == 0 ? "" : "at " + std::to_string(count_of(node));
 }
 
-status::Html html(const net::StatusReply& node, std::uint64_t /*now_s*/) {
+status::Html html(const net::StatusReply& node, const status::Viewer& /*viewer*/) {
   status::Html out;
   out << "<section id=\"counter\" data-live><h2>Counter</h2><p>" << count_of(node)
       << "</p></section>";

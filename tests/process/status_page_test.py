@@ -14,7 +14,9 @@ from pathlib import Path
 from support.browser import PROGRAM, Browser
 from support.certificates import Certificate
 from support.harness import Cluster, ProcessTest, absent, close_cleanly, main, wait_until
-from support.http_client import curl, ticket
+from support.http_client import Connection, curl, ticket
+from support.packages import require
+from support.printout import is_dark_on_white, printed_text
 from support.users import Users
 
 BROWSER = ("-H", "Accept: text/html,application/xhtml+xml,*/*;q=0.8")
@@ -24,6 +26,21 @@ GREEN, YELLOW, GRAY = "12683a", "f7c948", "565e6a"
 NO_BROWSER = "" if PROGRAM else absent("chromium")
 # Directory for screenshots of the page.
 SCREENSHOTS = os.environ.get("TICKETD_TEST_SCREENSHOTS")
+# Returns the words in the table of members that are spread over several lines.
+BROKEN_WORDS = """(() => {
+    const rows = document.querySelector("#members tbody");
+    const texts = document.createTreeWalker(rows, NodeFilter.SHOW_TEXT);
+    const broken = [];
+    while (texts.nextNode()) {
+        for (const word of texts.currentNode.data.matchAll(/\\S+/g)) {
+            const range = new Range();
+            range.setStart(texts.currentNode, word.index);
+            range.setEnd(texts.currentNode, word.index + word[0].length);
+            if (range.getClientRects().length > 1) broken.push(word[0]);
+        }
+    }
+    return broken;
+})()"""
 
 
 class Page(HTMLParser):
@@ -157,14 +174,31 @@ class InABrowser(ProcessTest):
 
     def test_the_status_page_fits_phone_and_desktop_screens(self):
         self.browser.open(self.follower.url)
-        for width in (360, 1400):
+        for width in (360, 820, 1280):
             for scheme in ("light", "dark"):
                 self.browser.resize(width)
                 self.browser.prefer(scheme)
                 self.assertLessEqual(
                     self.browser.run("document.documentElement.scrollWidth"), width)
+                self.assertEqual([], self.browser.run(BROKEN_WORDS), width)
                 if SCREENSHOTS:
                     self.browser.screenshot(Path(SCREENSHOTS) / f"{scheme}-{width}.png")
+
+    def test_a_printout_has_a_readable_banner_and_names_its_filters(self):
+        require("pdftotext", "poppler-utils")
+        self.browser.open(self.leader.url + "status?prefix=ord&series=inv&document=R-7")
+        self.assertRegex(printed_text(self.browser.pdf()),
+                         "part of the series.*“inv”.*“R-7”.*part of the list.*“ord”")
+        self.assertTrue(is_dark_on_white(self.browser.pdf(), "well"))
+        self.follower.kill()
+        self.shows("health", "Needs attention")
+        self.assertTrue(is_dark_on_white(self.browser.pdf(), "attention"))
+        self.cluster.kill(*self.cluster.followers())
+        self.shows("health", "Out of service")
+        self.assertTrue(is_dark_on_white(self.browser.pdf(), "service"))
+        self.leader.kill()
+        self.shows("health", "No response")
+        self.assertTrue(is_dark_on_white(self.browser.pdf(), "response"))
 
     def test_an_open_status_page_reports_a_dead_leader_and_a_lost_connection(self):
         self.browser.open(self.follower.url)
@@ -224,6 +258,33 @@ class InABrowser(ProcessTest):
         for element, text in {"health": "All is well", "members": "Node 3", "rows": HOSTILE,
                               "traffic": "Tickets per second", "space": "MiB"}.items():
             self.assertIn(text, self.browser.text(element))
+
+
+class LongLists(ProcessTest):
+    def test_the_page_names_a_paused_series_and_links_only_to_what_its_user_may_open(self):
+        cluster = self.new_cluster()
+        users = Users(cluster.directory / "access", app="admin", watcher="observe",
+                      reader="observe read", tenant="observe read:tenant-19*",
+                      holder="observe lock:job-1*", locker="observe lock")
+        node = cluster.add(1, "--access", users.file).start()
+        requests = [*(f"PUT /series/tenant-{each}" for each in range(205)),
+                    *(f"POST /seq/tenant-{each}" for each in range(205)),
+                    *(f"POST /lock/job-{each}?owner=a&ttl_ms=600000" for each in range(21))]
+        with Connection(node.http_endpoint) as connection:
+            for lines in (requests, ["PUT /series/tenant-199/pause"]):
+                self.assertLessEqual(connection.statuses(lines, users.bearer("app")), {200, 201})
+        for name, secret in users.secrets.items():
+            with self.subTest(user=name):
+                login = ("-u", f"{name}:{secret}")
+                shown = Page(curl(*BROWSER, *login, node.url + "status").text)
+                self.assertIn("1 series is paused", shown.texts["health"])
+                self.assertEqual(name in ("app", "reader", "tenant"),
+                                 "tenant-199" in shown.texts.get("series", ""))
+                links = [attributes["href"] for tag, attributes in shown.tags if tag == "a"]
+                self.assertEqual(name in ("app", "locker"), "lock" in links)
+                for link in links:
+                    url = urllib.parse.urljoin(node.url + "status", link)
+                    self.assertEqual(200, curl(*BROWSER, *login, url).status, link)
 
 
 class Certificates(ProcessTest):

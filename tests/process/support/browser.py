@@ -118,6 +118,11 @@ class Browser:
         self.call("Emulation.setEmulatedMedia",
                   features=[{"name": "prefers-color-scheme", "value": scheme}])
 
+    def pdf(self):
+        """Prints the page on A4, without backgrounds."""
+        printed = self.call("Page.printToPDF", paperWidth=8.27, paperHeight=11.69)
+        return base64.b64decode(printed["data"])
+
     def screenshot(self, path):
         """Writes the whole page to a PNG file."""
         image = self.call("Page.captureScreenshot", captureBeyondViewport=True)

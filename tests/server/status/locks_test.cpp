@@ -12,6 +12,7 @@ namespace {
 Page page_with(const std::vector<net::HeldLock>& locks, std::uint64_t held) {
   Page page;
   page.now_s = testing::kNow;
+  page.may_list_locks = true;
   page.view = testing::healthy();
   page.view.node.locks = locks;
   page.view.node.locks_held = held;
@@ -49,7 +50,15 @@ and 3 more; GET /lock lists all
         R"({"first":[{"expires_in_ms":8210,"name":"deploy","number":"17","owner":"ann",)"
         R"("since":"2025-12-20T07:25:15Z","text":"v2","waiting":2}],"held":4,"waiting":2})");
   CHECK(contains(html_of(page), "data-is=\"Held for\">5 min<"));
-  CHECK(contains(html_of(page), "4 held, 2 waiting. <a href=\"lock\">"));
+  CHECK(contains(html_of(page), "4 held, 2 waiting. This is only a part of the list. <a "));
+}
+
+TEST_CASE("only a user who may list the locks gets the link") {
+  Page page = page_with({}, 1);
+  CHECK(contains(html_of(page), "href=\"lock\""));
+  page.may_list_locks = false;
+  CHECK_FALSE(contains(html_of(page), "href=\"lock\""));
+  CHECK(contains(html_of(page), "only a part of the list"));
 }
 
 TEST_CASE("the status shows a lock without expiry") {
@@ -74,7 +83,7 @@ TEST_CASE("long names of locks do not make the page large") {
   const net::HeldLock lock{quotes, quotes, quotes, 1, 0, 0};
   const Page page = page_with(std::vector(net::kLocksShownMax, lock), net::kLocksShownMax);
   CHECK(html_of(page).size() < html_of(page_with({}, 0)).size() + 12'000);
-  CHECK(contains(html_of(page), "<a href=\"lock\">"));
+  CHECK(contains(html_of(page), "href=\"lock\">"));
 }
 
 }  // namespace

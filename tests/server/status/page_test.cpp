@@ -63,6 +63,7 @@ TEST_CASE("hidden characters in names, addresses and notes are marked") {
 TEST_CASE("names of sequences are escaped everywhere") {
   Page hostile = page();
   hostile.listing.prefix = hostile.listing.after = kHostile;
+  hostile.series_prefix = hostile.document = kHostile;
   hostile.sequences = {{kHostile, 7}};
   hostile.more = true;
   const std::string markup = html_of(hostile);
@@ -100,6 +101,24 @@ TEST_CASE("a list of long sequence names is split across pages to limit the page
   const std::string last = between(markup, "after=", "\"");
   CHECK(has(markup, last.substr(last.size() - 4) + "</bdi>"));
   CHECK_FALSE(has(markup, "1099</bdi>"));
+}
+
+TEST_CASE("a printout says which sequences it leaves out") {
+  const std::string printed = "<p class=\"printed\">";
+  Page shown = page();
+  shown.sequences = {{"orders", 7}};
+  CHECK_FALSE(has(html_of(shown), printed));
+  for (int parts = 1; parts < 8; ++parts) {
+    CAPTURE(parts);
+    shown.listing.prefix = (parts & 1) != 0 ? "ord" : "";
+    shown.listing.after = (parts & 2) != 0 ? "order" : "";
+    shown.more = (parts & 4) != 0;
+    const std::string text = between(html_of(shown), printed, "</p>");
+    CHECK(has(text, "only a part"));
+    CHECK(has(text, "<bdi>ord</bdi>") == !shown.listing.prefix.empty());
+    CHECK(has(text, "<bdi>order</bdi>") == !shown.listing.after.empty());
+    CHECK(has(text, "More sequences") == shown.more);
+  }
 }
 
 TEST_CASE("health is shown by words and a symbol, not only by a color") {
