@@ -124,6 +124,13 @@ Response redirect(Status status, std::string_view leader, std::string_view targe
 
 Response see_status() { return {.status = Status::kSeeOther, .location = "status"}; }
 
+Response see_without_slash(const Request& request) {
+  const std::string_view path = request.path().substr(0, request.path_bytes - 1);
+  return {.status = Status::kSeeOther,
+          .location = formatted("..{}{}", path.substr(path.rfind('/')),
+                                request.target.substr(request.path_bytes))};
+}
+
 Response leader_unavailable() {
   return {.status = Status::kServiceUnavailable,
           .reason = "Leader unavailable",

@@ -47,6 +47,8 @@ Response method_not_allowed(std::string_view path, std::string allow, std::strin
 Response redirect(Status status, std::string_view leader, std::string_view target);
 /// Returns a 303 redirect to the status page. The URL is relative, so it works behind a proxy.
 Response see_status();
+/// Returns a relative 303 redirect to the request's path without the slash at its end.
+Response see_without_slash(const Request& request);
 /// Returns a 503 response with the reason phrase "Leader unavailable" and no body.
 Response leader_unavailable();
 /// Returns the 503 response for when the leader has no HTTP address to redirect to.

@@ -58,6 +58,21 @@ bool is_preflight(const Request& request, Framing framing) {
   return refusal;
 }
 
+/// See Framing::page_depth.
+std::uint16_t page_depth_of(const Request& request) {
+  if (!request.accept.is_navigation()) [[likely]] {
+    return 0;
+  }
+  return static_cast<std::uint16_t>(std::ranges::count(request.path(), '/'));
+}
+
+/// Returns the relative URL of the node for a page at this depth.
+std::string root_of(std::uint16_t page_depth) {
+  std::string root;
+  while (--page_depth > 0) root += "../";
+  return root;
+}
+
 /// Returns the response to a client that lacks the route's permission. Reads only the path.
 std::optional<Response> check_permission(const Exchange& exchange, const Route& route) {
   if (!route.needs) return std::nullopt;
@@ -140,6 +155,7 @@ bool Connection::admit_large(const Request& head, std::uint64_t bytes) {
                         .without_body = request.method == Method::kHead,
                         .wants_problem = request.accept.wants_problem(),
                         .has_idempotency_key = request.idempotency_keys > 0,
+                        .page_depth = page_depth_of(request),
                         .site = known_site(request.origin)};
   if (!persistent) {
     connection_.end_input();
@@ -232,8 +248,12 @@ std::string Connection::written(const Response& response, Framing framing) {
   if (response.problem && response.problem->is_counted) {
     owner_.requests(connection_.transport()).refused(name_of(response.problem->verdict));
   }
+  const auto& error_page = owner_.options().error_page;
   if (response.problem && framing.wants_problem) {
     owner_.writer().write(bytes, as_problem_json(response), framing);
+  } else if (response.problem && framing.page_depth > 0 && response.type != ContentType::kHtml &&
+             error_page) {
+    owner_.writer().write(bytes, error_page(response, root_of(framing.page_depth)), framing);
   } else {
     owner_.writer().write(bytes, response, framing);
   }

@@ -11,6 +11,7 @@
 
 #include "base/text/times.h"
 #include "base/version.h"
+#include "http/response.h"
 #include "net/access/guard.h"
 #include "net/io/budget.h"
 #include "net/io/limits.h"
@@ -59,6 +60,9 @@ struct Options {
   bool allow_delete = false;
   /// Origins whose web pages may send requests other than GET and HEAD (--web-pages).
   std::vector<std::string> web_pages{};
+  /// Turns a refusal into a page for a browser that navigates. `root` is the relative URL of the
+  /// node, such as "../". If this is null, browsers get plain text.
+  std::function<Response(Response refusal, std::string root)> error_page{};
   MessageLimits message{};
   io::Limits limits{.idle_time = kIdleTime};
   /// Logs slow requests. Must outlive the server. May be null.

@@ -62,18 +62,18 @@ std::string allowed_methods(std::span<const Route> routes, std::string_view path
 [[gnu::noinline]] Response without_route(std::span<const Route> routes, const Request& request) {
   const std::string_view path = request.path();
   const bool reads = request.method == Method::kGet || request.method == Method::kHead;
-  const bool is_browser = request.accept.prefers(Media::kHtml, Media::kText) &&
-                          request.accept.prefers(Media::kHtml, Media::kJson);
-  if (path == "/" && reads && is_browser) return see_status();
+  if (path == "/" && reads && request.accept.prefers_html()) return see_status();
   // The target "*" is only valid for OPTIONS.
   std::string allow = path == "*" && request.method != Method::kOptions
                           ? std::string()
                           : allowed_methods(routes, path);
   if (allow.empty()) {
-    const bool has_extra_slash =
-        path.ends_with('/') && !path.ends_with("//") &&
-        route_of(routes, request.method, path.substr(0, path.size() - 1)) != nullptr;
-    return has_extra_slash ? slash_at_the_end() : not_found(path);
+    const Route* meant = path.ends_with('/') && !path.ends_with("//")
+                             ? route_of(routes, request.method, path.substr(0, path.size() - 1))
+                             : nullptr;
+    if (meant == nullptr) return not_found(path);
+    const bool is_browser = meant->is_page || request.accept.is_navigation();
+    return reads && is_browser ? see_without_slash(request) : slash_at_the_end();
   }
   return method_not_allowed(path, std::move(allow), origin(request.host, request.secure));
 }

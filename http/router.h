@@ -43,6 +43,8 @@ struct Route {
   void (*advise_refused)(const Exchange& exchange, Response& refusal) = nullptr;
   /// If true, this route works even while the node refuses other requests.
   bool is_essential = false;
+  /// True if the route is only for people, so that any client counts as a browser in find_route().
+  bool is_page = false;
   /// The service's own operations that `answer` counts. The metrics list them from the start.
   std::vector<const metrics::Operation*> operations{};
   /// Length of `path` up to its first parameter. Do not set this.
@@ -53,8 +55,9 @@ struct Route {
 std::string_view method_name(Method method);
 
 /// Returns the element of `routes` that matches the request. If none matches, returns a 404 or 405
-/// response. A browser that opens "/" gets a redirect to the status page instead. Every node calls
-/// this before it redirects to the leader, so invalid requests fail immediately.
+/// response. A browser is redirected instead: from "/" to the status page, and from a path with an
+/// extra slash at its end to the path without it. Every node calls this before it redirects to the
+/// leader, so invalid requests fail immediately.
 std::variant<const Route*, Response> find_route(std::span<const Route> routes,
                                                 const Request& request);
 

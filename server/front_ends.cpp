@@ -96,6 +96,7 @@ Status FrontEnds::listen_for_http(asio::io_context& loop, std::size_t connection
   http_options.allow_delete = options_.allow_delete;
   http_options.web_pages = options_.web_pages;
   http_options.wall_clock_ms = [this] { return cluster_time_ms(); };
+  http_options.error_page = register_pages::error_page;
   http_options.guard = guard_;
   http_options.slow_requests = &slow_requests_;
   http_options.limits.connections = connections;

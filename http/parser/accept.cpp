@@ -75,6 +75,7 @@ void Accept::add_range(std::string_view range) {
   if (is("application/*")) note(Media::kJson, Match::kAnySubtype);
   if (is("application/json")) note(Media::kJson, Match::kExact);
   if (is("application/problem+json") && weighs > 0) wants_problem_ = true;
+  if (is("application/xhtml+xml") && weighs > 0) names_xhtml_ = true;
   if (is("text/plain")) note(Media::kText, Match::kExact);
   if (is("text/csv")) note(Media::kCsv, Match::kExact);
   if (is("text/html")) note(Media::kHtml, Match::kExact);

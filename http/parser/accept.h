@@ -23,6 +23,14 @@ class Accept {
   bool prefers(Media other, Media usual) const;
   /// Returns true if the client names application/problem+json. A wildcard does not count.
   bool wants_problem() const { return wants_problem_; }
+  /// Returns true if the client prefers HTML to both plain text and JSON.
+  bool prefers_html() const {
+    return prefers(Media::kHtml, Media::kText) && prefers(Media::kHtml, Media::kJson);
+  }
+  /// Returns true if a browser will show the response to a person. Browsers name XHTML only then,
+  /// unlike scripts and libraries that ask for HTML. Sec-Fetch-Mode would not do, because browsers
+  /// omit it over plain HTTP.
+  bool is_navigation() const { return names_xhtml_ && prefers_html(); }
 
  private:
   enum class Match : std::uint8_t { kNone, kAnyType, kAnySubtype, kExact };
@@ -37,6 +45,7 @@ class Accept {
   /// Indexed by Media.
   std::array<Range, 4> ranges_{};
   bool wants_problem_ = false;
+  bool names_xhtml_ = false;
 };
 
 }  // namespace ticketd::http

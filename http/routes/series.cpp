@@ -230,7 +230,8 @@ void read_register(const Exchange& exchange, series::Series& service) {
   if (call.refuse(request)) return;
   const bool has_limit = call.text("limit").has_value();
   if (!has_limit) request.limit = series::kPageMax;
-  send_csv(exchange, service, {request, has_limit, separator});
+  send_csv(exchange, service,
+           {request, has_limit, separator, exchange.request().accept.is_navigation()});
 }
 
 void show(const Exchange& exchange, series::Series& service) {

@@ -20,6 +20,15 @@ const series::Outcome* register_page_in(const series::Answer& answer) {
   return page != nullptr && !page->is_refused() ? page : nullptr;
 }
 
+/// Only the whole file with commas has the SHA-256 of a closed period, so it has the plain name.
+std::string name_of(const CsvFile& file) {
+  std::string name = file.numbers.series;
+  if (!file.numbers.period.empty()) name += "-" + file.numbers.period;
+  if (file.is_one_page || file.numbers.from > 0) name += "-part";
+  if (file.separator == ';') name += "-semicolons";
+  return name + ".csv";
+}
+
 /// A position in a CSV file, between two pages of the register. Copy it to read ahead.
 class CsvCursor {
  public:
@@ -108,7 +117,7 @@ class CsvDownload : public std::enable_shared_from_this<CsvDownload> {
       : service_(service), file_(std::move(file)), is_http10_(is_http10), reply_(reply) {}
 
   void start() {
-    response_ = {.type = ContentType::kCsv, .file_name = file_.name};
+    response_ = {.type = ContentType::kCsv, .file_name = file_.is_named ? name_of(file_) : ""};
     collect(CsvCursor(file_));
   }
 

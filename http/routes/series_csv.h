@@ -18,8 +18,8 @@ struct CsvFile {
   /// If false, the file goes on to the period's last number.
   bool is_one_page = false;
   char separator = ',';
-  /// See Response::file_name.
-  std::string name{};
+  /// True if browsers should save the file under a name that tells it from other variants.
+  bool is_named = false;
   /// A larger file is sent in parts, each when the client has taken the previous one.
   std::size_t whole_bytes_max = kWholeCsvBytesMax;
 };

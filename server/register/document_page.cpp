@@ -9,8 +9,14 @@ namespace ticketd::register_pages {
 
 namespace {
 
+/// The CSV has one line for all numbers from before ticketd, and its words fit only the last one.
+std::string explanation_of(const series::Document& document) {
+  if (document.state != series::State::kBefore) return series::explanation(document);
+  return "this number is from before ticketd, so the register has no document for it";
+}
+
 Html card(const Visit& visit, const std::string& name, const series::Document& document) {
-  const std::string why = series::explanation(document);
+  const std::string why = explanation_of(document);
   const bool is_void = document.state == series::State::kVoid;
   Html place = visit.link(text(name), "/series", {{"series", name}});
   if (document.number) {
@@ -64,6 +70,9 @@ Html cards(const Visit& visit, const series::DocumentSearch& search) {
 Page found_documents(const Visit& visit, const Wanted& wanted,
                      const series::DocumentSearch& search) {
   Page page{.title = "Find a document", .body = cards(visit, search), .searched = wanted.text};
+  page.scope << "Searched for " << text(wanted.text);
+  if (!wanted.series.empty()) page.scope << ", only in the series " << text(wanted.series);
+  page.scope << ".";
   const Html unseen = blind_spots(visit, wanted, search);
   if (search.found().empty()) {
     page.body << "<section><p id=\"nothing\">";

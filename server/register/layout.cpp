@@ -28,6 +28,16 @@ Html top_of(const Page& page, const Visit& visit) {
              << "</div>";
 }
 
+/// Returns the document up to its body's content.
+Html head_of(const Page& page) {
+  Html out;
+  out << "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
+         "<meta name=\"viewport\" content=\"width=device-width\">";
+  if (page.reloads) out << "<meta http-equiv=\"refresh\" content=\"1\">";
+  out << "<title>" << page.title << " - ticketd</title><link rel=\"icon\" href=\"data:,\"><style>";
+  return out.raw(status::page_style()) << "</style></head><body class=\"register\">";
+}
+
 }  // namespace
 
 std::string Visit::url(std::string_view page, Parameters parameters) const {
@@ -44,16 +54,18 @@ Html Visit::link(const Html& label, std::string_view page, Parameters parameters
   return Html() << "<a href=\"" << url(page, parameters) << "\">" << label << "</a>";
 }
 
+std::string plain_html_of(const Page& page) {
+  Html out = head_of(page);
+  out << "<main><h1>" << page.title << "</h1>" << page.body << "</main></body></html>\n";
+  return out.take();
+}
+
 std::string html_of(const Page& page, const Visit& visit) {
-  Html out;
-  out << "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
-         "<meta name=\"viewport\" content=\"width=device-width\">";
-  if (page.reloads) out << "<meta http-equiv=\"refresh\" content=\"1\">";
-  out << "<title>" << page.title << " - ticketd</title><link rel=\"icon\" href=\"data:,\"><style>";
-  out.raw(status::page_style()) << "</style></head><body class=\"register\">" << top_of(page, visit)
-                                << "<main><h1>" << text(page.title);
+  Html out = head_of(page);
+  out << top_of(page, visit) << "<main><h1>" << text(page.title);
   // Each printed sheet repeats the heading, but only the first one has the notices.
   if (visit.is_fenced) out << " <mark>fenced</mark>";
+  if (page.scope.size() > 0) out << "<small>" << page.scope << "</small>";
   out << "</h1>" << fence_notice(visit);
   if (!visit.is_current) {
     out << notice(
@@ -117,13 +129,14 @@ Html facts(std::initializer_list<std::pair<std::string_view, Html>> all) {
   return out << "</dl>";
 }
 
+Html part_of_list(const Html& which) {
+  return Html() << "This is only a part of the list: " << which << ".";
+}
+
 Html pager(std::initializer_list<Html> links) {
   Html all;
   for (const Html& link : links) all << link;
-  return all.size() == 0 ? all
-                         : Html() << "<p class=\"printed\">This is only a part of the "
-                                     "list.</p><nav aria-label=\"Pages\">"
-                                  << all << "</nav>";
+  return all.size() == 0 ? all : Html() << "<nav aria-label=\"Pages\">" << all << "</nav>";
 }
 
 Html form(const Visit& visit, std::string_view page, Visit::Parameters hidden,

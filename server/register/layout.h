@@ -38,6 +38,8 @@ struct Visit {
   bool is_current = false;
   /// See series::Scan::awaits_resume().
   bool awaits_resume = false;
+  /// The name of the user, if it may not read all series.
+  std::string restricted_user{};
 };
 
 struct Page {
@@ -45,6 +47,9 @@ struct Page {
   /// Links to the pages between the list of all series and this one.
   std::vector<Html> parents{};
   Html body{};
+  /// Says what the page is limited to, such as by a filter. It follows the title on each printed
+  /// sheet, which has neither the forms nor the links to other pages.
+  Html scope{};
   /// The text in the field that finds a document.
   std::string searched{};
   /// True if the series or the period does not exist.
@@ -55,7 +60,9 @@ struct Page {
 
 /// Returns the whole document. It has no script, and loads nothing.
 std::string html_of(const Page& page, const Visit& visit);
-/// The Content-Security-Policy of html_of().
+/// Like html_of(), for a page that is not part of the register. Shows only its title and body.
+std::string plain_html_of(const Page& page);
+/// The Content-Security-Policy of both.
 std::string_view policy();
 
 /// A table whose first column names the rows. Leaves out a column if all its cells are empty.
@@ -85,6 +92,8 @@ class Table {
 
 /// Returns a list of names and values, without those whose value is empty.
 Html facts(std::initializer_list<std::pair<std::string_view, Html>> all);
+/// Returns a Page::scope for a list that other pages continue, or that a filter has shortened.
+Html part_of_list(const Html& which);
 /// Returns the links to other pages of a list, without the empty ones.
 Html pager(std::initializer_list<Html> links);
 /// Returns a form with one field for the user. `hidden` are the further parameters of `page`.

@@ -43,6 +43,14 @@ class PeriodPage {
     return out << (query_.has_only_exceptions ? exceptions() : all_numbers()) << "</section>";
   }
 
+  /// See Page::scope.
+  Html scope() const {
+    if (query_.from <= scan_.account()->first && !scan_.has_more()) return {};
+    Html which = covered_numbers();
+    if (query_.date.is_set()) which << ", after a search for the date " << query_.date.text();
+    return part_of_list(which);
+  }
+
  private:
   Html to(std::string_view label, std::uint64_t from, bool has_only_exceptions,
           const std::string& date = {}) const {
@@ -170,7 +178,9 @@ Page one_period(const Visit& visit, const LineScan& scan, const series::DigestSc
               << words(visit.is_certain() ? "The register has" : "This node knows")
               << " no number of this period. See all periods of " << parent << ".</p></section>";
   } else {
-    page.body = PeriodPage(visit, scan, summary).body(digest);
+    const PeriodPage period(visit, scan, summary);
+    page.body = period.body(digest);
+    page.scope = period.scope();
     page.reloads = scan.account()->period.closed && digest.digest().empty();
   }
   return page;

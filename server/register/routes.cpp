@@ -25,12 +25,14 @@ constexpr std::size_t kRowsPerPage = 100;
 /// Exceptions and voids are printed, so they should rarely need a second page.
 constexpr std::size_t kExceptionsPerPage = 1'000;
 constexpr std::size_t kDocumentsPerPage = 20;
-constexpr std::size_t kSeriesInStatus = 5;
+constexpr std::size_t kPausedSeriesNamed = 5;
 constexpr std::uint64_t kChartSamples = 240;
 constexpr std::uint64_t kLinesPerDownloadStep = 250;
 constexpr std::size_t kWholeDownloadBytesMax = 1 << 20;
 /// After this time a page ends where it is, and links to the next one.
 constexpr raft::Micros kScanTimeMax = 800'000;
+/// The status page repeats the search for paused series every two seconds, so it must be short.
+constexpr raft::Micros kPausedTimeMax = 100'000;
 /// A page waits this long for a digest. Then it appears without one, and reloads.
 constexpr raft::Micros kDigestTimeMax = 5'000'000;
 constexpr raft::Micros kCatchUpTimeout = 800'000;
@@ -60,20 +62,24 @@ void run_all(series::Series& service, const Scans& scans, series::Done done) {
   }
 }
 
-/// Gives the response this page as its body.
-http::Response as_page(http::Response response, const Page& page, const Visit& visit) {
-  response.body = html_of(page, visit);
+/// Runs `paused` only if the finished `search` shows that it may find something.
+void find_paused(series::Series& service, const series::NameSearch& search,
+                 std::shared_ptr<series::NameSearch> paused, series::Done done) {
+  if (!search.is_any_paused()) return done(series::Outcome{});
+  service.run_scan(std::move(paused), kPausedTimeMax, std::move(done));
+}
+
+http::Response as_page(http::Response response, std::string html) {
+  response.body = std::move(html);
   response.type = http::ContentType::kHtml;
   response.policy = policy();
   return response;
 }
 
-http::Response error_page(http::Response error, Visit visit) {
-  Page page{std::string(http::reason_phrase(error.status))};
-  error.body.pop_back();  // the newline
-  page.body << "<section><p>" << text(error.body) << "</p></section>";
+/// Like error_page(), but keeps the register's links and its search.
+http::Response refusal_page(const http::Response& refusal, Visit visit) {
   visit.is_current = true;  // the page has no data that could be outdated
-  return as_page(std::move(error), page, visit);
+  return as_page(refusal, html_of(explained(refusal, visit.root), visit));
 }
 
 /// A request whose page is not sent yet.
@@ -82,12 +88,12 @@ struct PendingPage {
   series::Done unless_refused(std::function<void(PendingPage)> next) const {
     return [*this, next = std::move(next)](const series::Answer& answer) {
       const auto* refusal = std::get_if<services::Refusal>(&answer);
-      refusal == nullptr ? next(*this) : reply.send(error_page(http::refused(*refusal), visit));
+      refusal == nullptr ? next(*this) : reply.send(refusal_page(http::refused(*refusal), visit));
     };
   }
   void send(const Page& page) const {
     const http::Status status = page.is_missing ? http::Status::kNotFound : http::Status::kOk;
-    reply.send(as_page({.status = status}, page, visit));
+    reply.send(as_page({.status = status}, html_of(page, visit)));
   }
 
   series::Series& service;
@@ -128,10 +134,9 @@ class PageRequest : public http::Parameters {
   /// 401 that makes a browser ask, and returns true.
   bool demand_login() {
     if (given("login").empty() || !visit().needs_login) return false;
-    http::Response error =
+    const http::Response error =
         exchange_.refuse(Permission::kRead, {.name = "", .is_prefix = true}).value();
-    error.body = "Reload this page, and log in with your name, and your token as the password.\n";
-    exchange_.answer(error_page(std::move(error), visit()));
+    exchange_.answer(refusal_page(error, visit()));
     return true;
   }
 
@@ -139,7 +144,7 @@ class PageRequest : public http::Parameters {
   bool refuse() const {
     std::optional<http::Response> error = refusal();
     if (!error && !series_.empty()) error = exchange_.refuse(Permission::kRead, {series_});
-    if (error) exchange_.answer(error_page(*error, visit()));
+    if (error) exchange_.answer(refusal_page(*error, visit()));
     return error.has_value();
   }
 
@@ -171,19 +176,20 @@ class PageRequest : public http::Parameters {
     const series::Numbers numbers{series(), period(), 0, kLinesPerDownloadStep};
     const char separator = http::separator_in(*this);
     if (refuse()) return;
-    const std::string name = numbers.series + (numbers.period.empty() ? "" : "-" + numbers.period);
     http::send_csv(exchange_, source_.series,
-                   {numbers, false, separator, name + ".csv", kWholeDownloadBytesMax});
+                   {numbers, false, separator, true, kWholeDownloadBytesMax});
   }
 
  private:
   Visit visit() const {
     access::Principal& client = exchange_.principal();
-    return {exchange_.request().path() == "/register" ? "" : "../",
-            exchange_.may(Permission::kObserve),
-            client.has_access_file() && client.user() == nullptr &&
-                !client.may(Permission::kRead, {.name = "", .is_prefix = true}),
-            source_.wall_clock_ms() / 1'000, source_.is_fenced()};
+    const bool may_read_all = client.may(Permission::kRead, {.name = "", .is_prefix = true});
+    return {.root = exchange_.request().path() == "/register" ? "" : "../",
+            .may_observe = exchange_.may(Permission::kObserve),
+            .needs_login = client.has_access_file() && client.user() == nullptr && !may_read_all,
+            .time_s = source_.wall_clock_ms() / 1'000,
+            .is_fenced = source_.is_fenced(),
+            .restricted_user = may_read_all ? "" : client.user_name()};
   }
 
   const Source& source_;
@@ -193,10 +199,23 @@ class PageRequest : public http::Parameters {
 
 void show_all_series(PageRequest& request) {
   if (request.demand_login()) return;
-  const Wanted wanted{.text = request.given("name"), .after = request.given("after")};
-  const auto search = std::make_shared<series::NameSearch>(
-      readable(request.exchange(), "", wanted.after), wanted.text, kRowsPerPage);
-  request.show({search}, [=](const Visit& visit) { return all_series(visit, wanted, *search); });
+  const std::string show = request.given("show");
+  if (!show.empty() && show != "paused") request.fail("show must be paused");
+  const Wanted wanted{.text = request.given("name"),
+                      .after = request.given("after"),
+                      .has_only_paused = !show.empty()};
+  const auto search =
+      std::make_shared<series::NameSearch>(readable(request.exchange(), "", wanted.after),
+                                           wanted.text, kRowsPerPage, wanted.has_only_paused);
+  const auto paused = std::make_shared<series::NameSearch>(readable(request.exchange(), ""),
+                                                           wanted.text, kPausedSeriesNamed, true);
+  request.read({search}, [=](const PendingPage& pending) {
+    const auto send = [=](const PendingPage& page) {
+      page.send(all_series(page.visit, wanted, {*search, *paused}));
+    };
+    if (wanted.has_only_paused) return send(pending);
+    find_paused(pending.service, *search, paused, pending.unless_refused(send));
+  });
 }
 
 void show_series(PageRequest& request) {
@@ -264,16 +283,22 @@ std::vector<http::Route> routes(const Source& source) {
                        .method = http::Method::kGet,
                        .answer = answer,
                        .needs = Permission::kRead,
-                       .has_names_in_parameters = true};
+                       .has_names_in_parameters = true,
+                       .is_page = true};
   };
   const auto digests = std::make_shared<series::DigestScan::Cache>();
-  return {get("/register", show_all_series, {"name", "after", "login"}),
+  return {get("/register", show_all_series, {"name", "show", "after", "login"}),
           get("/register/series", show_series, {"series", "after"}),
           get("/register/voids", show_voids, {"series", "after"}),
           get("/register/period", std::bind_front(show_period, digests),
               {"series", "period", "show", "from", "number", "date"}),
           get("/register/csv", &PageRequest::download, {"series", "period", "separator"}),
           get("/register/find", find_document, {"document", "series", "after"})};
+}
+
+http::Response error_page(http::Response refusal, const std::string& root) {
+  std::string html = plain_html_of(explained(refusal, root));
+  return as_page(std::move(refusal), std::move(html));
 }
 
 /// Released versions have the parameters `series` and `document`, so they keep working.
@@ -287,9 +312,14 @@ void write_status_section(const Source& source, const http::Exchange& exchange,
   const auto first = std::make_shared<series::NameSearch>(selection, "", kSeriesInStatus);
   const auto search =
       std::make_shared<series::DocumentSearch>(selection, document, kDocumentsPerPage);
+  const auto paused = std::make_shared<series::NameSearch>(selection, "", kSeriesInStatus, true);
+  const auto write = [=, done = std::move(done)](const series::Answer& /*answer*/) {
+    done(status_section({.is_fenced = source.is_fenced()}, {*first, *paused}, document, *search));
+  };
   run_all(source.series, document.empty() ? Scans{first} : Scans{first, search},
-          [=, done = std::move(done)](const series::Answer& /*answer*/) {
-            done(status_section({.is_fenced = source.is_fenced()}, *first, document, *search));
+          [=](const series::Answer& answer) {
+            if (!std::holds_alternative<series::Outcome>(answer)) return write(answer);
+            find_paused(source.series, *first, paused, write);
           });
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "http/exchange.h"
@@ -22,7 +23,9 @@ struct Source {
 };
 
 std::vector<http::Route> routes(const Source& source);
-/// A server::Monitor::Section with the first series that the client may read.
+/// An http::Options::error_page, for the refusals of all routes.
+http::Response error_page(http::Response refusal, const std::string& root);
+/// A server::Monitor::Section with the first series that the client may read, paused ones first.
 void write_status_section(const Source& source, const http::Exchange& exchange,
                           std::function<void(status::Html)> done);
 

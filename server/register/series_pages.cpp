@@ -115,9 +115,61 @@ Html periods_table(const Visit& visit, const series::Summary& summary,
   return table.html("periods");
 }
 
+/// Returns text such as "after a, up to b". An empty bound is left out.
+Html between(const std::string& after, const std::string& last) {
+  Html out;
+  if (!after.empty()) out << "after " << text(after) << words(last.empty() ? "" : ", ");
+  if (!last.empty()) out << "up to " << text(last);
+  return out;
+}
+
+/// Returns a heading that names each filter, and the ends of the page.
+Page heading_of(const Visit& visit, const Wanted& wanted, const series::NameSearch& search) {
+  const Html ends = between(wanted.after, search.has_more() ? search.last() : "");
+  const bool is_part = wanted.has_only_paused || !wanted.text.empty() || ends.size() > 0;
+  Page page{wanted.has_only_paused ? "Paused series" : is_part ? "Series" : "All series"};
+  if (is_part) {
+    Html which = words(wanted.has_only_paused ? "the paused series" : "the series");
+    if (!wanted.text.empty())
+      which << " whose name contains \u201c" << text(wanted.text) << "\u201d";
+    if (ends.size() > 0) which << words(wanted.text.empty() ? " " : ", ") << ends;
+    page.scope = part_of_list(which);
+  }
+  if (!visit.restricted_user.empty()) {
+    page.scope << words(is_part ? " " : "") << "Covers only the series that "
+               << text(visit.restricted_user) << " may read.";
+  }
+  return page;
+}
+
+Html link_to_paused(const Visit& visit, const std::string& name_part) {
+  return visit.link(words("List the paused series"), "", {{"name", name_part}, {"show", "paused"}});
+}
+
+/// Names the paused series, which a long list would hide.
+Html paused_notice(const Visit& visit, const Wanted& wanted, const series::NameSearch& paused) {
+  if (paused.found().empty() && !paused.has_more()) return {};
+  Html out = words(paused.found().empty() ? "Some series may be paused" : "Paused: ");
+  for (const series::Summary& each : paused.found()) {
+    out << words(&each == paused.found().data() ? "" : ", ") << link_to(visit, each);
+  }
+  if (paused.has_more() && !paused.found().empty()) out << ", and perhaps more";
+  return notice(out << ". " << link_to_paused(visit, wanted.text) << ".");
+}
+
+Html why_no_series(const Visit& visit, const Wanted& wanted, const series::NameSearch& search) {
+  if (search.has_more()) return words("No match so far. The next page searches on.");
+  if (!visit.is_certain()) return words("This node knows no such series.");
+  if (!wanted.after.empty()) return words("No further series.");
+  if (wanted.has_only_paused) return words("None of these series is paused.");
+  return words(wanted.text.empty() ? "There is no series that you may read."
+                                   : "No series that you may read has such a name.");
+}
+
 }  // namespace
 
-Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSearch& search) {
+Page all_series(const Visit& visit, const Wanted& wanted, const SeriesList& list) {
+  const series::NameSearch& search = list.page;
   Table table({{"Series"},
                {"Format"},
                {"Last number"},
@@ -132,21 +184,14 @@ Page all_series(const Visit& visit, const Wanted& wanted, const series::NameSear
                marked(count_if_any(each.counts.lost)), state_of(visit, each),
                date_if_any(each.closed_until)});
   }
-  Page page{"All series"};
-  page.body << login_notice(visit) << "<section>"
-            << form(visit, "", {}, "Name contains", "name", wanted.text, "Search")
+  Page page = heading_of(visit, wanted, search);
+  const std::string show = wanted.has_only_paused ? "paused" : "";
+  page.body << login_notice(visit) << paused_notice(visit, wanted, list.paused) << "<section>"
+            << form(visit, "", {{"show", show}}, "Name contains", "name", wanted.text, "Search")
             << table.html("all");
-  if (search.found().empty()) {
-    page.body << "<p>"
-              << (search.has_more()       ? words("No match so far. The next page searches on.")
-                  : !visit.is_certain()   ? words("This node knows no such series.")
-                  : !wanted.after.empty() ? words("No further series.")
-                  : !wanted.text.empty()  ? words("No series that you may read has such a name.")
-                                          : words("There is no series that you may read."))
-              << "</p>";
-  }
+  if (search.found().empty()) page.body << "<p>" << why_no_series(visit, wanted, search) << "</p>";
   const auto to = [&](std::string_view label, const std::string& after) {
-    return visit.link(words(label), "", {{"name", wanted.text}, {"after", after}});
+    return visit.link(words(label), "", {{"name", wanted.text}, {"show", show}, {"after", after}});
   };
   page.body << pager({wanted.after.empty() ? Html() : to("First page", ""),
                       search.has_more() ? to("Next page", search.last()) : Html()})
@@ -160,7 +205,9 @@ Page one_series(const Visit& visit, const std::string& after, const series::Peri
   Page page{summary.name};
   page.body << definition_section(visit, summary) << growth_section(summary, samples)
             << "<section><h2>Periods</h2>";
+  const std::string last = periods.has_more() ? periods.accounts().back().period.label : "";
   if (periods.has_more() || !after.empty()) {
+    page.scope = part_of_list(Html() << "the periods " << between(after, last));
     page.body << form(visit, "/series", {{"series", summary.name}}, "Periods after", "after", after,
                       "Show");
   }
@@ -169,12 +216,11 @@ Page one_series(const Visit& visit, const std::string& after, const series::Peri
     page.body << "<p>" << words(visit.is_certain() ? "There is" : "This node knows")
               << words(after.empty() ? " no number yet." : " no later period.") << "</p>";
   }
-  const auto to = [&](std::string_view label, const std::string& last) {
-    return visit.link(words(label), "/series", {{"series", summary.name}, {"after", last}});
+  const auto to = [&](std::string_view label, const std::string& end) {
+    return visit.link(words(label), "/series", {{"series", summary.name}, {"after", end}});
   };
   page.body << pager({after.empty() ? Html() : to("First page", ""),
-                      periods.has_more() ? to("Next page", periods.accounts().back().period.label)
-                                         : Html()})
+                      periods.has_more() ? to("Next page", last) : Html()})
             << "</section>";
   return page;
 }
@@ -189,6 +235,12 @@ Page voids_without_number(const Visit& visit, const std::string& after,
     table.add({text(each.reference), text(each.reason), stamp(each.voided)});
   }
   Page page{"Voids without a number in " + summary.name, {link_to(visit, summary)}};
+  if (scan.has_more() || !after.empty()) {
+    // The order of packed references would mean nothing to a reader.
+    page.scope = part_of_list(words(after.empty()     ? "its first page"
+                                    : scan.has_more() ? "neither its first page nor its last one"
+                                                      : "its last page"));
+  }
   page.body << "<section><p>These references were voided before they had a number, and never get "
                "one. They leave no gap.</p>"
             << table.html("voids");
@@ -217,11 +269,23 @@ Page no_such_series(const Visit& visit) {
 
 /// The form is not live, so that an update keeps what the user is typing. Without a series there is
 /// only an empty element, which the page's script can replace.
-Html status_section(const Visit& visit, const series::NameSearch& search,
-                    const std::string& document, const series::DocumentSearch& documents) {
+Html status_section(const Visit& visit, const SeriesList& list, const std::string& document,
+                    const series::DocumentSearch& documents) {
+  const series::NameSearch& search = list.page;
   if (search.found().empty()) return Html() << "<div id=\"series\" data-live></div>";
-  Table table({{"Series"}, {"Last number"}, {"State"}});
+  std::vector<series::Summary> shown = list.paused.found();
   for (const series::Summary& each : search.found()) {
+    const bool is_shown = std::ranges::contains(shown, each.name, &series::Summary::name);
+    if (!is_shown && shown.size() < kSeriesInStatus) shown.push_back(each);
+  }
+  Html more;
+  if (search.has_more()) {
+    more << "These are the first series"
+         << words(list.paused.found().empty() ? ". " : ", paused ones first. ");
+  }
+  if (list.paused.has_more()) more << link_to_paused(visit, "") << ". ";
+  Table table({{"Series"}, {"Last number"}, {"State"}});
+  for (const series::Summary& each : shown) {
     table.add({link_to(visit, each), last_number(each), state_of(visit, each)});
   }
   Html found = cards(visit, documents);
@@ -231,8 +295,7 @@ Html status_section(const Visit& visit, const series::NameSearch& search,
           << ".</p>";
   }
   return Html() << "<section id=\"series\"><h2>Series</h2><div id=\"series-rows\" data-live>"
-                << fence_notice(visit) << table.html("first-series") << "<p>"
-                << words(search.has_more() ? "These are the first series. " : "") << "Open "
+                << fence_notice(visit) << table.html("first-series") << "<p>" << more << "Open "
                 << visit.link(words("the register"), "")
                 << " for all series, periods and voids.</p></div>"
                 << form(visit, "/find", {}, "Number or reference", "document", "", "Find")

@@ -18,6 +18,7 @@ ticketd_test(http GROUP protocol
     server_batches_test.cpp
     server_close_test.cpp
     server_limits_test.cpp
+    server_pages_test.cpp
     server_parts_test.cpp
     server_pipelining_test.cpp
     server_robustness_test.cpp

@@ -18,11 +18,12 @@ from support.faulty_proxy import Fault, ProxiedCommand
 from support.harness import SLOWDOWN, absent, main, seeded_uuid, wait_until
 from support.http_client import Connection, curl, request_bytes
 from support.node import ticketd
-from support.register_pages import links_of, words_of
+from support.register_pages import heading_of, links_of, words_of
 from support.series_case import SeriesTest
 from support.users import Users
 
 HTML = ("-H", "Accept: text/html")
+NAVIGATION = ("-H", "Accept: text/html,application/xhtml+xml,*/*;q=0.8")
 HOSTILE = '"><img src=x onerror=alert(1)>&a=/#'
 GAP = 9_990  # the number that fill_long() leaves out
 NO_BROWSER = "" if PROGRAM else absent("chromium")
@@ -78,6 +79,11 @@ class Pages(SeriesTest):
         pages |= {path: get(node, path, series=HOSTILE, period="<img>", **{field: HOSTILE})
                   for path, field in (("", "name"), ("/series", "after"), ("/period", "number"),
                                       ("/period", "show"), ("/find", "document"))}
+        for path in ("series/x", "seq/x/y", "register/csv?series=", "lock/x?%3Cimg%3E="):
+            refusal = curl(*NAVIGATION, node.url + path.replace("x", "x" + name, 1))
+            self.assertNotRegex(refusal.text, "<img|<script", path)
+            self.assertIn("default-src 'none'", refusal.headers["content-security-policy"])
+            self.assertEqual(node.url, links_of(node.url + path, refusal)["Start page"])
         self.assertEqual({"", "/series", "/voids", "/period", "/csv", "/find"},
                          {re.sub(r".*/register|\?.*", "", url) for url in pages})
         for url, page in pages.items():
@@ -90,10 +96,12 @@ class Pages(SeriesTest):
 
     def test_a_user_sees_only_the_series_that_it_may_read(self):
         cluster = self.new_cluster()
-        users = Users(cluster.directory / "access", shop="take", auditor="read:open-*")
+        users = Users(cluster.directory / "access", shop="take", auditor="read:open-*",
+                      admin="admin")
         node = cluster.add(1, "--access", users.file).start()
         put_all(node, [f"{name}{path}" for name in ("a-secret", "open-1", "z-secret")
                        for path in ("", "/refs/order")], *users.bearer("shop"))
+        put_all(node, ["z-secret/pause"], *users.bearer("admin"))
         auditor, shop = (("-H", *users.bearer(name)) for name in ("auditor", "shop"))
         found = get(node, "/find", *auditor, document="order")
         self.assertIn("In open-1", words_of(found))
@@ -104,7 +112,14 @@ class Pages(SeriesTest):
                 get(node, path, *user, series=name, document="order").status
                 for user, name in (((), "open-1"), (shop, "open-1"), (auditor, "a-secret"),
                                    (auditor, "unknown"))], path)
-        refusal = curl(*HTML, *auditor, node.url + "status")
+        self.assertIn("only the series that auditor may read", heading_of(get(node, "", *auditor)))
+        for user, path, heading in (((), "register", "Please log in"),
+                                    ((), "status", "Please log in"),
+                                    (("-u", "auditor:wrong"), "register", "Wrong name or token"),
+                                    (auditor, "lock", "You lack a permission")):
+            self.assertEqual(heading, heading_of(curl(*NAVIGATION, *user, node.url + path)))
+            self.assertEqual("text/plain", curl(*user, node.url + path).headers["content-type"])
+        refusal = curl(*NAVIGATION, *auditor, node.url + "status")
         self.assertEqual((403, node.url + "register"),
                          (refusal.status, links_of(node.url, refusal)["the register"]))
         self.assertNotIn("<", curl(*auditor, node.url + "status").text)
@@ -123,7 +138,7 @@ class Pages(SeriesTest):
                 found.append(re.findall(pattern, words_of(page)))
                 url = links_of(url, page).get(label)
             return found
-        names = follow(f"{node.url}register?name=SHOP", "Next page", r"shop-(\d+)")
+        names = follow(f"{node.url}register?name=SHOP", "Next page", r"shop-(\d+) \{number")
         self.assertEqual([f"{number:03}" for number in range(230)], sum(names, []))
         first = f"{node.url}register/period?series={self.name}"
         numbers = [str(number) for number in range(21, 251)]
@@ -132,6 +147,20 @@ class Pages(SeriesTest):
         backward = follow(last, "Previous page", r"N(\d+) issued")
         self.assertEqual(set(numbers), set(sum(backward, [])))
         self.assertIn("N5 to N20 (16) before", words_of(curl(first + "&show=exceptions")))
+        self.assertEqual([{"before: this number is from before ticketd"}] * 2, [
+            set(re.findall("before: [^,]*", words_of(get(node, "/find", document=number))))
+            for number in ("N7", "N20")])
+        self.assertIn("the numbers from 30 to 129", heading_of(curl(first + "&number=30")))
+        for path in ("register", "register/series", "register/period"):
+            query = f"?series={self.name}"
+            self.assertEqual(heading_of(curl(node.url + path + query)),
+                             heading_of(curl("-L", f"{node.url}{path}/{query}")))
+        for query, suffix in (("", ""), ("limit=5", "-part"),
+                              ("after=30&separator=semicolon", "-part-semicolons")):
+            url = f"{node.url}series/{self.name}/numbers?{query}"
+            self.assertIn(f'"{self.name}{suffix}.csv"',
+                          curl(*NAVIGATION, url).headers["content-disposition"])
+            self.assertNotIn("content-disposition", curl(url).headers)
         self.assertIn("251 is not among", words_of(curl(first + "&number=251")))
         self.assertEqual([404, 404, 400, 400], [
             get(node, "/series", series="unknown").status, curl(first + "&period=26").status,
@@ -157,7 +186,9 @@ class Pages(SeriesTest):
         self.assertNotIn(denial, alone)
         self.assertIn("may be outdated", alone)
         self.assertIn("issued", words_of(get(follower, "/find", document="order-7")))
-        self.assertEqual(503, get(follower, "/csv", series=self.name).status)
+        download = curl(*NAVIGATION, f"{follower.url}register/csv?series={self.name}")
+        self.assertEqual(503, download.status)
+        self.assertIn("Try again in a few seconds", words_of(download))
 
     def test_a_large_register_arrives_whole(self):
         node = self.new_cluster(1)[1]
@@ -219,16 +250,21 @@ class Pages(SeriesTest):
 
     def test_a_download_that_has_sent_nothing_starts_over_if_it_needs_more_columns(self):
         node = self.new_cluster(1, "--durability", "low")[1]
-        self.ask("PUT", node)
-        self.take_all(node, range(10_000))
-        before = self.ask("GET", node, "/numbers").body
-        with Connection(node.http_endpoint) as reader, Connection(node.http_endpoint) as writer:
-            reader.send(request_bytes("GET", f"/register/csv?series={self.name}"))
-            for reference in ("plain", "dated?date=2026-01-05"):
-                writer.request("PUT", f"/series/{self.name}/refs/{reference}")
-            file = reader.response().body
-        is_early = file.startswith(before) and b"dated" not in file
-        self.assertTrue(is_early or file == self.ask("GET", node, "/numbers").body)
+        # A download that ends before the dated take proves nothing, so try again with a new series.
+        for attempt in range(20):
+            self.name = f"attempt-{attempt}"
+            self.ask("PUT", node)
+            self.take_all(node, range(10_000))
+            before = self.ask("GET", node, "/numbers").body
+            with Connection(node.http_endpoint) as reader, Connection(node.http_endpoint) as writer:
+                reader.send(request_bytes("GET", f"/register/csv?series={self.name}"))
+                for reference in ("plain", "dated?date=2026-01-05"):
+                    writer.request("PUT", f"/series/{self.name}/refs/{reference}")
+                file = reader.response().body
+            is_early = file.startswith(before) and b"dated" not in file
+            if not is_early:
+                break
+        self.assertTrue(file == self.ask("GET", node, "/numbers").body)
 
     def test_the_command_fails_if_a_line_needs_a_column_that_it_has_not_printed(self):
         node = self.new_cluster(1)[1]
@@ -339,7 +375,11 @@ class InABrowser(SeriesTest):
         downloads = self.node.directory.with_name("downloads")
         self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(downloads))
         self.browser.call("Emulation.setScriptExecutionDisabled", value=True)
+        self.browser.cancel_login(self.node.url + "register/")
+        self.arrives_at("Please log in")
         self.log_in("auditor")
+        self.follow("Log in")
+        self.arrives_at("All series")
         self.browser.open(self.node.url + "status")
         self.arrives_at("All series")
         for label, title in (("invoices", "invoices"), ("2025", "invoices 2025"),
@@ -356,6 +396,10 @@ class InABrowser(SeriesTest):
         file = downloads / "invoices-2025.csv"
         wait_until(lambda: file.exists() and file.stat().st_size, "the download")
         self.assertEqual(closed.out.split()[-1], hashlib.sha256(file.read_bytes()).hexdigest())
+        self.browser.open(self.node.url + "register?name=inv")
+        self.browser.call("Emulation.setEmulatedMedia", media="print")
+        self.assertRegex(self.browser.run("document.body.innerText"),
+                         "only a part of the list: the series whose name contains .inv")
 
     def test_the_status_page_is_short_and_leads_to_a_document(self):
         self.log_in("shop")

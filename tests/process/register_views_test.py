@@ -15,7 +15,8 @@ from urllib.parse import quote, urlencode
 
 from support.harness import ProcessTest, main, seeded_random, wait_until
 from support.http_client import Connection
-from support.register_pages import facts_of, hidden_fields_of, links_of, rows_of, words_of
+from support.register_pages import (facts_of, heading_of, hidden_fields_of, links_of, rows_of,
+                                    words_of)
 from support.shim import Clock
 from support.users import Users
 
@@ -45,6 +46,13 @@ def origin_of(line):
 
 def explanation_of(line):
     return line.get("reason") or EXPLANATIONS.get(line["state"]) or origin_of(line)
+
+
+def card_state_of(line):
+    """The register has one line for all numbers from before ticketd, but a card is about one."""
+    if line["state"] == "before":
+        return "before: this number is from before ticketd, so the register has no document for it"
+    return f"{line['state']}: {explanation_of(line)}".removesuffix(": ")
 
 
 def csv_of(lines, separator=",", part=slice(None)):
@@ -184,7 +192,7 @@ class Views(ProcessTest):
         """Returns the rows of all pages. Each page must say if it is not the whole list."""
         pages, rows = self.follow(url), []
         for index, page in enumerate(pages):
-            self.assertEqual(len(pages) > 1, "only a part of the list" in page.text)
+            self.assertEqual(len(pages) > 1, "only a part of the list" in heading_of(page))
             self.assertEqual(url if index else None, links_of(url, page).get("First page"))
             self.assertLessEqual(len(some := rows_of(page, table)), rows_max)
             rows += some
@@ -277,10 +285,11 @@ class Periods(Views):
 
     def check_files(self, url, lines, middle):
         label = lines[0]["period"]
-        for separator, name, link in ((",", "comma", "Download CSV"),
-                                      (";", "semicolon", "CSV with semicolons")):
+        for separator, name, link, suffix in ((",", "comma", "Download CSV", ""),
+                                              (";", "semicolon", "CSV with semicolons",
+                                               "-semicolons")):
             download = self.get(self.link(url, link))
-            self.assertIn(f'"inv-{label}.csv"', download.headers["content-disposition"])
+            self.assertIn(f'"inv-{label}{suffix}.csv"', download.headers["content-disposition"])
             route = f"/series/inv/numbers?period={label}&separator={name}"
             whole = csv_of(lines, separator)
             for text in (download.text, self.get(route).text, self.series(
@@ -325,7 +334,7 @@ class Periods(Views):
         for line in (lines[0], *{(each["state"], *each): each for each in lines}.values()):
             place = f"inv {line['period']}"
             card = shown({
-                "State": f"{line['state']}: {explanation_of(line)}".removesuffix(": "), "In": place,
+                "State": card_state_of(line), "In": place,
                 "Reference": line["reference"], "Date": line.get("date"),
                 "Recorded": stamp_of(line), "Voided": stamp_of(line, "void_"),
                 "Fingerprint": line.get("fingerprint"),
@@ -391,6 +400,7 @@ class LongLists(Views):
         rows = self.all_rows("/register?name=1", "all")
         self.assert_same([name for name in names if "1" in name], [row["Series"] for row in rows])
         self.assertEqual(["paused", "open"], [row["State"] for row in rows[:2]])
+        self.check_headings_and_pauses(names)
         pages = self.follow("/register/find?document=order", "Search the others")
         self.assert_same(used, [card["In"] for page in pages for card in facts_of(page)])
         self.assertEqual(20, max(len(facts_of(page)) for page in pages))
@@ -405,6 +415,27 @@ class LongLists(Views):
         self.put([f"t?format={quote(FORMAT)}", "t/periods/25?last=7", "t/refs/a?period=26"])
         self.assertRegex(words_of(self.get("/register/find?document=7&series=t")),
                          "not complete.*Mere digits")
+
+    def check_headings_and_pauses(self, names):
+        """Requires that only s1 is paused."""
+        part = "This is only a part of the list: the"
+        for query, heading in (
+                ("", f"Series {part} series up to {names[99]}."),
+                ("after=s998", f"Series {part} series after s998."),
+                ("name=S19", f"Series {part} series whose name contains \u201cS19\u201d."),
+                ("show=paused", f"Paused series {part} paused series.")):
+            self.assertEqual(heading, heading_of(self.get(f"/register?{query}")))
+        self.put([f"{names[-1]}/pause"])
+        self.assertIn(f"Paused: s1 , {names[-1]} .", words_of(self.get("/register?after=s5")))
+        self.assertNotIn("Paused", words_of(self.get("/register?name=s2")))
+        self.assertEqual(["s1", names[-1], "s0", "s10", "s100"],
+                         [row["Series"] for row in rows_of(self.get("/status"), "first-series")])
+        paused = ["s1", *names[500:620], names[-1]]
+        self.put(f"{name}/pause" for name in paused[1:-1])
+        url = self.link("/register", "List the paused series")
+        self.assertEqual(url, self.link("/status", "List the paused series"))
+        self.assert_same(paused, [row["Series"] for row in self.all_rows(url, "all")])
+        self.series("resume", names[-1], "--yes")
 
 
 if __name__ == "__main__":

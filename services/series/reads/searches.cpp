@@ -87,13 +87,19 @@ void Search::end_page_after(std::string_view name) {
 
 // --- By name -------------------------------------------------------------------------------------
 
-NameSearch::NameSearch(Selection selection, std::string_view text, std::size_t limit)
-    : Search(std::move(selection), kRecordsPerStep), text_(in_lower_case(text)), limit_(limit) {}
+NameSearch::NameSearch(Selection selection, std::string_view text, std::size_t limit,
+                       bool has_only_paused)
+    : Search(std::move(selection), kRecordsPerStep),
+      text_(in_lower_case(text)),
+      limit_(limit),
+      has_only_paused_(has_only_paused) {}
 
 bool NameSearch::search(std::string_view name, std::string_view record) {
   if (!in_lower_case(name).contains(text_)) return true;
+  StoredSeries stored = decode_record<StoredSeries>(record).value();
+  if (has_only_paused_ && !stored.is_paused(totals()) && !stored.is_paused_by_operator) return true;
   if (found_.size() == limit_) return false;
-  found_.push_back(OpenSeries(name, decode_record<StoredSeries>(record).value()).summary(totals()));
+  found_.push_back(OpenSeries(name, std::move(stored)).summary(totals()));
   return true;
 }
 

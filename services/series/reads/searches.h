@@ -60,14 +60,18 @@ class Search : public Scan {
 /// Finds the series whose names contain a text. Ignores the case of ASCII letters.
 class NameSearch final : public Search {
  public:
-  NameSearch(Selection selection, std::string_view text, std::size_t limit);
+  NameSearch(Selection selection, std::string_view text, std::size_t limit,
+             bool has_only_paused = false);
   const std::vector<Summary>& found() const { return found_; }
+  /// Returns true if any series is paused, selected or not. Requires that the scan has run.
+  bool is_any_paused() const { return totals().paused_series > 0; }
 
  private:
   bool search(std::string_view name, std::string_view record) override;
 
   const std::string text_;
   const std::size_t limit_;
+  const bool has_only_paused_;
   std::vector<Summary> found_;
 };
 

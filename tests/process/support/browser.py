@@ -85,6 +85,24 @@ class Browser:
         self.call("Page.navigate", url=url)
         self.arrive("!document.isLeft")
 
+    def cancel_login(self, url):
+        """Goes to a page that demands a login, and cancels the browser's dialog."""
+        self.call("Fetch.enable", handleAuthRequests=True)
+        seen = len(self._events)
+        self.run(f"location = {json.dumps(url)}")
+        deadline = time.monotonic() + 30 * SLOWDOWN
+        for index in itertools.count(seen):
+            if index == len(self._events):
+                self._events.append(self._receive(deadline))
+            event = self._events[index]
+            if event["method"] == "Fetch.requestPaused":
+                self.call("Fetch.continueRequest", requestId=event["params"]["requestId"])
+            elif event["method"] == "Fetch.authRequired":
+                self.call("Fetch.continueWithAuth", requestId=event["params"]["requestId"],
+                          authChallengeResponse={"response": "CancelAuth"})
+                break
+        self.call("Fetch.disable")
+
     def arrive(self, condition):
         """Waits for a loaded page on which the expression is true. Use this after anything that
         leaves a page, because a navigation aborts the scripts that run meanwhile."""

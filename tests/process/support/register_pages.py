@@ -15,6 +15,11 @@ def words_of(response):
     return _text_of(response.text.partition("<main>")[2])
 
 
+def heading_of(response):
+    """Returns the text that each printed sheet repeats."""
+    return _text_of(response.text.partition("<h1>")[2].partition("</h1>")[0])
+
+
 def links_of(url, response):
     """Returns the URLs of a page's links by their labels."""
     return {html.unescape(re.sub("<[^>]*>", "", label)): urljoin(url, html.unescape(target))
