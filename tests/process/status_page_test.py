@@ -120,7 +120,9 @@ class StatusPage(ProcessTest):
         self.assertNotIn("order 2", shown.texts["rows"])
         following = page(self.follower, shown.links["next"])
         self.assertRegex(following.texts["rows"], r"order 2\s*6")
-        self.assertNotIn("order 1", following.texts["rows"])
+        selection, _, table = following.texts["rows"].partition("Last number")
+        self.assertIn("after “order 1”", selection)
+        self.assertNotIn("order 1", table)
         self.assertEqual(400, curl(*BROWSER, self.follower.url + "status?limit=0").status)
 
     def test_a_follower_shows_the_traffic_that_the_leader_counted(self):
