@@ -1,5 +1,6 @@
 // backup: saves the state of a running cluster to a file, and verifies such files.
 #include <algorithm>
+#include <memory>
 #include <string>
 
 #include "base/text/format.h"
@@ -76,6 +77,22 @@ Status check_replaceable(const std::string& file, const MemberSnapshot& member) 
                          origin((*old)->preface()), hex(member.cluster_id()), why)};
 }
 
+/// Requests a snapshot. A running local node is the only contact, and may be starting or stopping,
+/// as during an upgrade. So this tries again until the timeout, at the other members if it is gone.
+Result<std::unique_ptr<MemberSnapshot>> take_snapshot(const Target& target, RpcClient& rpc) {
+  const auto deadline = net::Clock::now() + target.timeout;
+  while (true) {
+    const bool is_local =
+        target.peers.empty() && store::DirectoryLock::holder(target.directory.path);
+    const Result<Addresses> contacts = contacts_of(target);
+    if (!contacts) return contacts.error();
+    rpc.renew();
+    auto member = MemberSnapshot::take(rpc, *contacts);
+    if (member || !is_local || rpc.was_barred() || net::Clock::now() >= deadline) return member;
+    rpc.pause(kBetweenPolls);
+  }
+}
+
 /// Writes all data from the member to the file. Parses the snapshot at the same time, to verify it.
 Result<std::string> write_backup(MemberSnapshot& member, const store::BackupPreface& preface,
                                  BackupOutput& output) {
@@ -96,13 +113,11 @@ Result<std::string> write_backup(MemberSnapshot& member, const store::BackupPref
 }  // namespace
 
 int backup(const BackupCommand& command, RpcClient& rpc) {
-  const Result<Addresses> contacts = contacts_of(command.target);
-  if (!contacts) return fail(contacts.error());
   Result<BackupOutput> output = BackupOutput::open(command.file);
   if (!output) return fail(output.error());
   store::BackupPreface preface;
   preface.time_s = now_s();
-  const auto member = MemberSnapshot::take(rpc, *contacts);
+  const auto member = take_snapshot(command.target, rpc);
   if (!member) return fail(member.error());
   preface.cluster_id = (*member)->cluster_id();
   if (Status free = check_replaceable(command.file, **member); !free) return fail(free.error());

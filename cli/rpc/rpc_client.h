@@ -45,6 +45,8 @@ class RpcClient {
   /// Returns true if the caller authenticates with a token. The access file then limits what the
   /// caller may do.
   virtual bool has_token() const { return false; }
+  /// Returns true if a member refused the connection because the key is missing or wrong.
+  virtual bool was_barred() const { return false; }
 };
 
 class PeerRpcClient : public RpcClient {
@@ -65,8 +67,7 @@ class PeerRpcClient : public RpcClient {
   bool is_over() const override { return left() <= std::chrono::milliseconds(0); }
   void renew() override { deadline_ = net::Clock::now() + time_; }
   bool has_token() const override { return !security_.token.empty(); }
-  /// Returns true if a member refused the connection because the key is missing or wrong.
-  bool was_barred() const { return barred_; }
+  bool was_barred() const override { return barred_; }
   const net::Security& security() const { return security_; }
 
  private:

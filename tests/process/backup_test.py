@@ -3,6 +3,7 @@
 """Backups of a running cluster, and clusters that are restored from them."""
 
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 
@@ -10,8 +11,9 @@ from support import isolation
 from support.checker import DONE
 from support.harness import ProcessTest, absent, main, scaled
 from support.http_client import curl, ticket
-from support.node import ticketd
+from support.node import spawn, ticketd
 from support.load import Load
+from support.pace import wait_until
 
 NO_KAZOO = None
 try:
@@ -208,6 +210,20 @@ class Backups(ProcessTest):
             self.assert_exit(0, ticketd("backup", "--verify", path))
 
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
+    def test_a_backup_turns_to_the_other_members_if_the_local_node_ends(self):
+        cluster = self.new_cluster(3)
+        node, backup = cluster.followers()[0], cluster.directory / "backup"
+        node.pause()
+        line = ["backup", backup, "--path", node.directory, "--request-timeout", "20s"]
+        with spawn(line) as command:
+            sockets = ["ss", "--tcp", "--processes", "dst", node.peer]
+            wait_until(lambda: f"pid={command.pid}," in subprocess.check_output(sockets, text=True),
+                       "the command to connect")
+            node.kill()
+            _, errors = command.communicate()
+        self.assertEqual(0, command.returncode, errors)
+        self.assert_exit(0, ticketd("backup", "--verify", backup))
+
     def test_a_restored_cluster_replaces_the_backup_that_it_came_from(self):
         cluster = self.new_cluster(1)
         path = cluster.directory / "backup"
