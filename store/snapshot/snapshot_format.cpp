@@ -51,7 +51,7 @@ Result<SnapshotHeader> decode_body(std::string_view bytes, std::uint32_t version
     header.state.position.changed = {raft::Index(in.u64()), raft::Term(in.u64())};
   }
   if (!in.ok()) {
-    return Error{"a malformed header"};
+    return Error{"its header is malformed"};
   }
   Result<raft::ConfigurationAt> configuration = decode_configuration(in.bytes(in.remaining()));
   if (!configuration) {
@@ -59,7 +59,7 @@ Result<SnapshotHeader> decode_body(std::string_view bytes, std::uint32_t version
   }
   header.state.configuration = *std::move(configuration);
   if (header.state.configuration.index > header.state.position.index) {
-    return Error{"a configuration that is newer than the snapshot"};
+    return Error{"its configuration is newer than its state"};
   }
   return header;
 }
@@ -167,7 +167,7 @@ Result<SnapshotReader> SnapshotReader::open(const ReadableFile& file,
   }
   Result<SnapshotHeader> header = decode_body(hashed.substr(kPrologueBytes), version);
   if (!header) {
-    return reader.bad(header.error().message);
+    return Error{formatted("cannot read the snapshot {}: {}", file.name(), header.error().message)};
   }
   reader.header_ = *std::move(header);
   reader.hash_ = hash64(bytes);

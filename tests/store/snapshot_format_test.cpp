@@ -29,6 +29,19 @@ TEST_CASE(
   CHECK(error_of(0).find("no valid header") != std::string::npos);
 }
 
+TEST_CASE("a snapshot with a newer log format is refused with the advice to upgrade") {
+  SnapshotHeader header;
+  raft::Member member;
+  member.addresses.peer = "one:9000";
+  header.state.configuration.configuration =
+      raft::Configuration({member}, raft::kNewestLogFormat + 1);
+  MemoryFile file;
+  REQUIRE(SnapshotWriter(file, header).finish().ok());
+  const std::string error = SnapshotReader::open(file, machines()).error().message;
+  CHECK(error.starts_with("cannot read the snapshot " + file.name() + ": this cluster uses"));
+  CHECK(error.ends_with("start the newer ticketd that the other members run"));
+}
+
 TEST_CASE("a snapshot of version 3 has no mark, so its last entry counts as a change") {
   MemoryFile file;
   file.bytes() = read_text(TICKETD_SOURCE_DIR "/tests/process/backups/format-1");
