@@ -98,13 +98,13 @@ Error unprotected(const std::string& host, const server::SecurityOptions& securi
   }
   std::string text = formatted(
       "the host {} is not a loopback address, so the node needs {}, or --open-access\n\n"
-      "To close a new cluster, ",
+      "To protect a new cluster, ",
       host, missing);
   if (!commands.empty()) text += formatted("run this once:\n{}Then ", commands);
   text += formatted("start every node with the same files, and with:\n {}\n\n", options);
   text +=
-      "To leave it open, use --open-access instead. That makes everybody an admin: any client\n"
-      "can then void invoices and destroy the cluster.";
+      "To leave it unprotected, use --open-access instead. That makes everybody an admin: any\n"
+      "client can then void invoices and destroy the cluster.";
   return Error{text};
 }
 

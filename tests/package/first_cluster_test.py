@@ -61,7 +61,7 @@ class FirstCluster(unittest.TestCase):
         for path in ("/status", "/register"):
             self.assertRegex(self.open_page(url.replace("/status", path), user),
                              r"(?s)<html.*invoices")
-        self.assert_is_closed(WITH_TLS[0])
+        self.assert_is_protected(WITH_TLS[0])
         self.run_the_nightly_job()
         self.follow_checklist(text)
         self.rehearse_a_recovery()
@@ -167,7 +167,7 @@ class FirstCluster(unittest.TestCase):
         self.assertRegex("\n".join(failed), "ticketd: .*send-invoices")
         self.assertEqual((["sent"], []), (ran, gave_up))
 
-    def assert_is_closed(self, name: str) -> None:
+    def assert_is_protected(self, name: str) -> None:
         """Only the application takes ids and locks. An upgrade reports an open node."""
         printed = self.network.type(f"""cd tickets
             for target in seq/orders 'lock/job?owner=me'; do
