@@ -46,9 +46,15 @@ std::string differences(const std::map<std::string, std::vector<std::string>>& n
   return text + ": " + step;
 }
 
-std::string backup_note(std::uint64_t last_s, std::uint64_t now_s) {
+std::string backup_note(const net::StatusReply& node, std::uint64_t now_s) {
   const std::string advice = ": run `ticketd backup FILE`";
-  if (last_s == 0) return "no backup so far" + advice;
+  const std::uint64_t last_s = last_backup_s(node);
+  if (last_s == 0) {
+    // After a restart, a node learns of earlier backups only from another member's status.
+    const auto known = std::ranges::count_if(
+        node.members, [](const net::MemberView& each) { return each.status.has_value(); });
+    return known == 1 && node.members.size() > 1 ? "" : "no backup so far" + advice;
+  }
   const std::uint64_t age_s = now_s - std::min(now_s, last_s);
   return age_s < kBackupAgeMaxS
              ? std::string()
@@ -278,7 +284,7 @@ std::vector<std::string> upkeep_notes(const StatusView& view, const std::vector<
   notes.insert(notes.end(),
                {timestamps_note(view.node), behind_note(view.node), shut_note(view.node),
                 open_pause_note(view.node), range_note(view.node), growth_note(view.node, now_s),
-                backup_note(last_backup_s(view.node), now_s)});
+                backup_note(view.node, now_s)});
   return notes;
 }
 

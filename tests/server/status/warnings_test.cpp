@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "server/status/health.h"
 #include "services/series/encoding.h"
@@ -290,6 +291,13 @@ TEST_CASE("the status warns if there is no backup from the last two days") {
   StatusView view = healthy();
   change(view, 0, [](net::MemberView& member) { member.status->last_backup_s = 0; });
   CHECK(warnings_of(view, kNow) == Notes{"no backup so far: run `ticketd backup FILE`"});
+}
+
+TEST_CASE("a node that has just restarted does not claim that there is no backup") {
+  StatusView view = healthy();
+  view.node.members[0].status->last_backup_s = 0;
+  for (net::MemberView& other : view.node.members | std::views::drop(1)) other.status.reset();
+  for (const std::string& note : warnings_of(view, kNow)) CHECK_FALSE(note.contains("backup"));
 }
 
 TEST_CASE("a certificate is reported 14 days before it expires") {
