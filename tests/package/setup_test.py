@@ -14,7 +14,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 TOOLS = ("bash", "cat", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nproc", "sed",
-         "sleep", "sort", "tail", "timeout", "true")
+         "sleep", "sort", "tail", "timeout", "true", "uniq")
 # This CMake has the right version, and ends the script that calls it.
 CMAKE = '[ "$1" != --version ] || { echo cmake version 4.4.0; exit; }; echo configuring; exit 1'
 WITHOUT_TEST_PACKAGES = ("-DTICKETD_PYTHON3=", *(
@@ -142,7 +142,7 @@ class Scripts(InDirectory):
         self.assertRegex(self.run_script("demo"),
                          r"^apt-get .* update\napt-get .* download node-llhttp\n(?s:.*)configuring")
         self.assertRegex(self.run_script("test"),
-                         r"^==.*\nsetup: all packages are installed\nconfiguring")
+                         r"^setup: all packages are installed\nconfiguring")
 
     def test_without_root_both_commands_print_the_command_that_installs_the_rest(self) -> None:
         self.add_user_without_root("curl")
