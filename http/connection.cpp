@@ -63,6 +63,8 @@ std::uint16_t page_depth_of(const Request& request) {
   if (!request.accept.is_navigation()) [[likely]] {
     return 0;
   }
+  // A page's link would repeat a take as a GET, which shows the number of another client.
+  if (request.method != Method::kGet && request.method != Method::kHead) return 0;
   return static_cast<std::uint16_t>(std::ranges::count(request.path(), '/'));
 }
 

@@ -60,7 +60,7 @@ struct Options {
   bool allow_delete = false;
   /// Origins whose web pages may send requests other than GET and HEAD (--web-pages).
   std::vector<std::string> web_pages{};
-  /// Turns a refusal into a page for a browser that navigates. `root` is the relative URL of the
+  /// Turns a refusal into a page for a browser that opens a link. `root` is the relative URL of the
   /// node, such as "../". If this is null, browsers get plain text.
   std::function<Response(Response refusal, std::string root)> error_page{};
   MessageLimits message{};

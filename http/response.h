@@ -74,8 +74,8 @@ struct Framing {
   bool wants_problem = false;
   /// True if the request has an Idempotency-Key, so that a 504 may invite a retry.
   bool has_idempotency_key = false;
-  /// For a browser that navigates, the number of slashes in the path. It gets a refusal as a page,
-  /// whose links are relative. 0 for all other clients.
+  /// For a browser that opens a link, the number of slashes in the path. It gets a refusal as a
+  /// page, whose links are relative. 0 for all other requests.
   std::uint16_t page_depth = 0;
   /// Origin of the web page that sent the request, if --web-pages lists that origin. The response
   /// then gets CORS headers, so that the page can read it. Must outlive the response.

@@ -45,10 +45,6 @@ Advice advice_for(Status status, Verdict verdict) {
   if (verdict == Verdict::kWrongMethod) {
     return {"This address is for programs", "It has no page to show. Begin at the start page."};
   }
-  if (verdict == Verdict::kOutcomeUnknown) {
-    return {"No answer in time",
-            "The request may still take effect. Before you repeat it, read the message below."};
-  }
   if (status >= Status::kServiceUnavailable) {
     return {"Not available at the moment",
             "The cluster cannot answer this now, and nothing was changed. Try again in a few "

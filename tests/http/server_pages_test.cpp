@@ -25,8 +25,7 @@ TEST_CASE_FIXTURE(ServerFixture, "a browser gets a refusal as a page, with the s
   for (const auto& [request, root] : {std::pair{"GET /nowhere?a=/b", ""},
                                       {"GET /seq/a/b", "../../"},
                                       {"GET /seq?limit=x", ""},
-                                      {"POST /status", ""},
-                                      {"POST /seq/a/", "../../"}}) {
+                                      {"GET /seq/a/b/c", "../../../"}}) {
     CAPTURE(request);
     const std::string page = exchange(last_request(request, kNavigation));
     const std::string text = exchange(last_request(request));
@@ -36,6 +35,17 @@ TEST_CASE_FIXTURE(ServerFixture, "a browser gets a refusal as a page, with the s
     CHECK(header(page, "X-Content-Type-Options") == "nosniff");
   }
   CHECK(body_of(exchange(last_request("GET /livez", kNavigation))) == "ok\n");
+}
+
+TEST_CASE_FIXTURE(ServerFixture,
+                  "a form gets no page or redirect, which would turn it into a GET") {
+  start(with_error_page());
+  for (const char* request : {"POST /status", "POST /seq/a/", "POST /seq/a?count=x"}) {
+    CAPTURE(request);
+    const std::string answer = exchange(last_request(request, kNavigation));
+    CHECK(body_of(answer) == body_of(exchange(last_request(request))));
+    CHECK(header(answer, "Location").empty());
+  }
 }
 
 TEST_CASE_FIXTURE(ServerFixture, "a program gets a refusal as text, even if it asks for HTML") {
