@@ -77,13 +77,12 @@ Status check_replaceable(const std::string& file, const MemberSnapshot& member) 
                          origin((*old)->preface()), hex(member.cluster_id()), why)};
 }
 
-/// Requests a snapshot. A running local node is the only contact, and may be starting or stopping,
-/// as during an upgrade. So this tries again until the timeout, at the other members if it is gone.
+/// Requests a snapshot. The local node may be restarting, as during an upgrade. So this tries again
+/// until the timeout: at that node while it runs, and otherwise at the members that it has stored.
 Result<std::unique_ptr<MemberSnapshot>> take_snapshot(const Target& target, RpcClient& rpc) {
   const auto deadline = net::Clock::now() + target.timeout;
+  const bool is_local = target.peers.empty() && store::holds_data(target.directory.path);
   while (true) {
-    const bool is_local =
-        target.peers.empty() && store::DirectoryLock::holder(target.directory.path);
     const Result<Addresses> contacts = contacts_of(target);
     if (!contacts) return contacts.error();
     rpc.renew();

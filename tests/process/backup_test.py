@@ -11,7 +11,7 @@ from support import isolation
 from support.checker import DONE
 from support.harness import ProcessTest, absent, main, scaled
 from support.http_client import curl, ticket
-from support.node import spawn, ticketd
+from support.node import shared_key, spawn, ticketd
 from support.load import Load
 from support.pace import wait_until
 
@@ -31,6 +31,12 @@ OLD_BACKUP = Path(__file__).parent / "backups" / "format-1"
 def numbers(text):
     """Parses a list of sequences. Returns the last numbers by name, without unescaping names."""
     return {key: int(last) for key, last in (line.split("\t") for line in text.splitlines())}
+
+
+def wait_for_connection(process, address):
+    line = ["ss", "--tcp", "--processes", "dst", address]
+    wait_until(lambda: f"pid={process.pid}," in subprocess.check_output(line, text=True),
+               "the command to connect")
 
 
 class Backups(ProcessTest):
@@ -210,19 +216,25 @@ class Backups(ProcessTest):
             self.assert_exit(0, ticketd("backup", "--verify", path))
 
     @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
-    def test_a_backup_turns_to_the_other_members_if_the_local_node_ends(self):
-        cluster = self.new_cluster(3)
-        node, backup = cluster.followers()[0], cluster.directory / "backup"
-        node.pause()
-        line = ["backup", backup, "--path", node.directory, "--request-timeout", "20s"]
-        with spawn(line) as command:
-            sockets = ["ss", "--tcp", "--processes", "dst", node.peer]
-            wait_until(lambda: f"pid={command.pid}," in subprocess.check_output(sockets, text=True),
-                       "the command to connect")
-            node.kill()
-            _, errors = command.communicate()
-        self.assertEqual(0, command.returncode, errors)
-        self.assert_exit(0, ticketd("backup", "--verify", backup))
+    def test_a_backup_outlasts_the_restart_of_the_local_node(self):
+        for size in (1, 3):
+            cluster = self.new_cluster(size)
+            node, backup = cluster[size], cluster.directory / "backup"
+            node.pause()
+            line = ["backup", backup, "--path", node.directory, "--request-timeout", "20s"]
+            with spawn(line) as command:
+                wait_for_connection(command, node.peer)
+                node.kill()
+                if size == 1:  # otherwise the other members must step in
+                    node.rejoin()
+                _, errors = command.communicate()
+            self.assertEqual(0, command.returncode, errors)
+            self.assert_exit(0, ticketd("backup", "--verify", backup))
+
+    def test_a_backup_without_the_key_does_not_try_again(self):
+        node = self.new_cluster(1, *shared_key())[1]
+        self.assert_exit(1, ticketd("backup", "-", "--path", node.directory,
+                                    "--request-timeout", "60s"), "key")
 
     def test_a_restored_cluster_replaces_the_backup_that_it_came_from(self):
         cluster = self.new_cluster(1)
