@@ -1,5 +1,6 @@
 #include "server/register/routes.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -25,7 +26,6 @@ constexpr std::size_t kRowsPerPage = 100;
 /// Exceptions and voids are printed, so they should rarely need a second page.
 constexpr std::size_t kExceptionsPerPage = 1'000;
 constexpr std::size_t kDocumentsPerPage = 20;
-constexpr std::size_t kPausedSeriesNamed = 5;
 constexpr std::uint64_t kChartSamples = 240;
 constexpr std::uint64_t kLinesPerDownloadStep = 250;
 constexpr std::size_t kWholeDownloadBytesMax = 1 << 20;
@@ -60,6 +60,14 @@ void run_all(series::Series& service, const Scans& scans, series::Done done) {
       if (--progress->left == 0) progress->done(progress->answer);
     });
   }
+}
+
+/// Returns true if the page has every series that was asked for, and none of them is paused.
+bool is_whole_and_unpaused(const Wanted& wanted, const series::NameSearch& search) {
+  return wanted.after.empty() && !search.has_more() &&
+         std::ranges::none_of(search.found(), [](const series::Summary& each) {
+           return each.is_paused || each.is_paused_by_operator;
+         });
 }
 
 /// Runs `paused` only if the finished `search` shows that it may find something.
@@ -208,12 +216,12 @@ void show_all_series(PageRequest& request) {
       std::make_shared<series::NameSearch>(readable(request.exchange(), "", wanted.after),
                                            wanted.text, kRowsPerPage, wanted.has_only_paused);
   const auto paused = std::make_shared<series::NameSearch>(readable(request.exchange(), ""),
-                                                           wanted.text, kPausedSeriesNamed, true);
+                                                           wanted.text, kSeriesInStatus, true);
   request.read({search}, [=](const PendingPage& pending) {
     const auto send = [=](const PendingPage& page) {
       page.send(all_series(page.visit, wanted, {*search, *paused}));
     };
-    if (wanted.has_only_paused) return send(pending);
+    if (wanted.has_only_paused || is_whole_and_unpaused(wanted, *search)) return send(pending);
     find_paused(pending.service, *search, paused, pending.unless_refused(send));
   });
 }
