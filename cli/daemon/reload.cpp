@@ -47,7 +47,7 @@ Status Configuration::check_protection(const server::NodeOptions& node) const {
   }
   if (has_access_file_ || node.security.access.empty()) return {};
   // A node keeps its old rules and keys while a new file is wrong. Its client ports or its peer
-  // port would stay open, although its options say that it is closed.
+  // port would stay open, although its options say that it is protected.
   if (const auto keys = server::check_security_files(node.security); !keys) return keys.error();
   const auto rules = server::read_access_file(node.security.access);
   return rules ? Status() : rules.error();
