@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import Any, Callable, NamedTuple
 
 from compare_records import cell, rate
-from databases import WaitingRedis, WritingNextVal
+from databases import ReplicatedNextVal, ReplicatedRedis, WaitingRedis, WritingNextVal
 from other_servers import Etcd, ZooKeeper
-from servers import Failed, Server, Ticketd, flushing_through
+from servers import Bare, Failed, Server, Ticketd, TicketdCreates, TicketdMedium, flushing_through
 from slow_disk import CLOUD_DELAY_S, SlowDisk
 from tables import markdown, say
 
@@ -37,7 +37,11 @@ ROWS = [
     Row("ticketd, sequence at a follower", Ticketd, at_follower("/seq/k")),
     Row("ticketd, timestamps over the Redis protocol", Ticketd,
         lambda cluster: ["--redis", ",".join(cluster.redis), "--timestamps"], False),
-    *(Row(peer.label, peer) for peer in (Etcd, ZooKeeper, WaitingRedis, WritingNextVal))]
+    Row("ticketd, sequential create over ZooKeeper's protocol", TicketdCreates),
+    Row("ticketd, medium durability", TicketdMedium, waits_for_flush=False),
+    *(Row(peer.label, peer)
+      for peer in (Bare, Etcd, ZooKeeper, ReplicatedRedis, WaitingRedis, WritingNextVal)),
+    Row(ReplicatedNextVal.label, ReplicatedNextVal, waits_for_flush=False)]
 
 
 class TimestampTables:  # pylint: disable=too-few-public-methods

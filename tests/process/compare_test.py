@@ -95,8 +95,8 @@ class Compare(ProcessTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertEqual([], list(directory.iterdir()))
         rows = re.findall(r"(?m)^\| ticketd, (\w+).*\| ([\d,]+) \(.*\) \| [\d.]+ \|$", done.stdout)
-        self.assertEqual(10, len(rows), done.stdout)
-        slow = [int(rate.replace(",", "")) for kind, rate in rows[5:] if kind == "sequence"]
+        self.assertEqual(14, len(rows), done.stdout)
+        slow = [int(rate.replace(",", "")) for kind, rate in rows[7:] if kind == "sequence"]
         self.assertLess(max(slow), 1000)
 
     def test_cost_shows_that_timestamps_flush_less_than_a_sequence(self):
