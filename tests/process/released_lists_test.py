@@ -7,13 +7,13 @@ import unittest
 from pathlib import Path
 
 import releases
+import tomllib
 from metrics_test import families, page, series
 from support.certificates import Certificate
 from support.harness import ProcessTest, main, wait_until
 from support.node import ROOT, SERVING, TICKETD, ticketd
 from support.released_manual import upgrade_steps
 
-STEPS = upgrade_steps((ROOT / "CHANGELOG.md").read_text("utf-8"))
 # The values of these labels differ from run to run.
 VARYING = {"version", "revision", "cluster", "node", "incarnation", "peer", "message", "le"}
 
@@ -33,16 +33,23 @@ def facts_of_help(text: str) -> set[Fact]:
     return facts
 
 
-def broken(released: set[Fact], today: set[Fact], steps: list[str]) -> list[Fact]:
-    """Returns the facts that are gone, unless an upgrade step has `NAME` in backticks."""
-    return sorted(fact for fact in released - today
-                  if not any(f"`{fact[0]}`" in step for step in steps))
+def announced(entries: str, steps: list[str]) -> set[str]:
+    """Returns the `names` in the text of upgrade.toml that their step has in backticks."""
+    return {name for entry in tomllib.loads(entries).get("step", [])
+            for name in entry.get("names", []) for step in steps
+            if step.startswith(entry["changelog"]) and f"`{name}`" in step}
+
+
+def changed(released: set[Fact], today: set[Fact]) -> set[str]:
+    return {name for name, *_ in released - today}
 
 
 class LastRelease(ProcessTest):
     def assert_kept(self, released: set[Fact], today: set[Fact]) -> None:
-        self.assertEqual([], broken(released, today, STEPS),
-                         'restore these, or name them in "Before you upgrade" of CHANGELOG.md')
+        allowed = announced((ROOT / "tests/process/released/upgrade.toml").read_text("utf-8"),
+                            upgrade_steps((ROOT / "CHANGELOG.md").read_text("utf-8")))
+        self.assertEqual(set(), changed(released, today) - allowed,
+                         "restore these, or announce them as tests/process/README.md describes")
 
     def test_its_commands_and_options_exist_with_the_same_defaults(self) -> None:
         released, today = (facts_of_help(ticketd("--help-all", program=program).out)
@@ -81,14 +88,18 @@ class LastRelease(ProcessTest):
 
 
 class Check(unittest.TestCase):
-    def test_a_change_of_the_help_is_found_unless_a_step_names_it(self) -> None:
+    def test_each_change_of_the_help_is_found(self) -> None:
         text = "  ticketd next [KEY]  take\n  -P, --path DIR  data\n" + 32 * " " + "[store]\n"
         for old, new, name in (("next", "take", "ticketd next"), ("--path", "--dir", "--path"),
                                ("-P,", "   ", "--path"), (" DIR", "", "--path"),
                                ("store", "data", "--path")):
             facts = facts_of_help(text), facts_of_help(text.replace(old, new))
-            self.assertEqual({name}, {fact[0] for fact in broken(*facts, ["Use `--other`."])}, old)
-            self.assertEqual([], broken(*facts, [f"Replace `{name}`."]), old)
+            self.assertEqual({name}, changed(*facts), old)
+
+    def test_only_a_listed_name_in_its_own_step_is_announced(self) -> None:
+        entries = '[[step]]\nchangelog = "Replace"\nnames = ["--path", "--id"]'
+        steps = ["Replace `--path` with `--config`.", "Give each node its `--id`."]
+        self.assertEqual({"--path"}, announced(entries, steps))
 
 
 if __name__ == "__main__":

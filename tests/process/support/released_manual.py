@@ -65,7 +65,8 @@ class ReleasedManual:
         self._moved: dict[str, list[str]] = tables.pop("moved", {})
         new_pages = tables.pop("new", [])
         self.edits = [Edit(step["changelog"], file, old, new) for step in tables.pop("step", [])
-                      for file, texts in step["edit"].items() for old, new in texts.items()]
+                      for file, texts in step.get("edit", {}).items()
+                      for old, new in texts.items()]
         assert not tables, f"unknown entries: {tables}"
         self.readers = [
             *(Reader(page, f"manual.Pages.{case_name(page)}")
