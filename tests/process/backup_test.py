@@ -13,7 +13,8 @@ from support.harness import ProcessTest, absent, main, scaled
 from support.http_client import curl, ticket
 from support.node import shared_key, spawn, ticketd
 from support.load import Load
-from support.pace import wait_until
+from support.pace import SLOWDOWN, wait_until
+from support.packages import require
 
 NO_KAZOO = None
 try:
@@ -34,6 +35,7 @@ def numbers(text):
 
 
 def wait_for_connection(process, address):
+    require("ss", "iproute2")
     line = ["ss", "--tcp", "--processes", "dst", address]
     wait_until(lambda: f"pid={process.pid}," in subprocess.check_output(line, text=True),
                "the command to connect")
@@ -215,13 +217,13 @@ class Backups(ProcessTest):
             self.assert_exit(0, other[1].ticketd("backup", path))
             self.assert_exit(0, ticketd("backup", "--verify", path))
 
-    @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
     def test_a_backup_outlasts_the_restart_of_the_local_node(self):
         for size in (1, 3):
             cluster = self.new_cluster(size)
             node, backup = cluster[size], cluster.directory / "backup"
             node.pause()
-            line = ["backup", backup, "--path", node.directory, "--request-timeout", "20s"]
+            line = ["backup", backup, "--path", node.directory,
+                    "--request-timeout", f"{20 * SLOWDOWN}s"]
             with spawn(line) as command:
                 wait_for_connection(command, node.peer)
                 node.kill()
@@ -234,8 +236,9 @@ class Backups(ProcessTest):
     def test_a_backup_without_the_key_does_not_try_again(self):
         node = self.new_cluster(1, *shared_key())[1]
         self.assert_exit(1, ticketd("backup", "-", "--path", node.directory,
-                                    "--request-timeout", "60s"), "key")
+                                    "--request-timeout", "1h"), "key")
 
+    @unittest.skipIf(NO_NAMESPACES, NO_NAMESPACES)
     def test_a_restored_cluster_replaces_the_backup_that_it_came_from(self):
         cluster = self.new_cluster(1)
         path = cluster.directory / "backup"

@@ -169,6 +169,7 @@ class Advice(ChartTest):
             notes, objects = self.install(setting)
             commands = re.findall(r"(?m)^  helm (.*)", notes)
             self.assertIn("Replace CHART", notes)
+            self.assertTrue(commands)
             self.assertEqual(notes.count("--set"), len(commands))
             with serving(objects) as api:
                 for command in commands:

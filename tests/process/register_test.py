@@ -79,7 +79,7 @@ class Pages(SeriesTest):
         pages |= {path: get(node, path, series=HOSTILE, period="<img>", **{field: HOSTILE})
                   for path, field in (("", "name"), ("/series", "after"), ("/period", "number"),
                                       ("/period", "show"), ("/find", "document"))}
-        for path in ("series/x", "seq/x/y", "register/csv?series=", "lock/x?%3Cimg%3E="):
+        for path in ("series/x", "seq/x/y", "register/csv?series=x", "lock/x?%3Cimg%3E="):
             refusal = curl(*NAVIGATION, node.url + path.replace("x", "x" + name, 1))
             self.assertNotRegex(refusal.text, "<img|<script", path)
             self.assertIn("default-src 'none'", refusal.headers["content-security-policy"])
@@ -264,6 +264,8 @@ class Pages(SeriesTest):
             is_early = file.startswith(before) and b"dated" not in file
             if not is_early:
                 break
+        else:
+            self.fail("every download ended before the dated take")
         self.assertTrue(file == self.ask("GET", node, "/numbers").body)
 
     def test_the_command_fails_if_a_line_needs_a_column_that_it_has_not_printed(self):

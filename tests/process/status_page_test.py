@@ -188,6 +188,7 @@ class InABrowser(ProcessTest):
 
     def test_a_printout_has_a_readable_banner_and_names_its_filters(self):
         require("pdftotext", "poppler-utils")
+        [third] = set(self.cluster.nodes.values()) - {self.leader, self.follower}
         self.browser.open(self.leader.url + "status?prefix=ord&series=inv&document=R-7")
         self.assertRegex(printed_text(self.browser.pdf()),
                          "part of the series.*“inv”.*“R-7”.*part of the list.*“ord”")
@@ -195,7 +196,7 @@ class InABrowser(ProcessTest):
         self.follower.kill()
         self.shows("health", "Needs attention")
         self.assertTrue(is_dark_on_white(self.browser.pdf(), "attention"))
-        self.cluster.kill(*self.cluster.followers())
+        third.kill()
         self.shows("health", "Out of service")
         self.assertTrue(is_dark_on_white(self.browser.pdf(), "service"))
         self.leader.kill()
