@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text/format.h"
+#include "raft/types.h"
 #include "services/answer.h"
 
 namespace ticketd::sim {
@@ -67,6 +68,8 @@ struct RequestKind {
   std::function<void(Process&, Done)> ask;
   /// True for a change that a member repeats if its answer is lost (docs/internals/requests.md).
   bool is_repeated = false;
+  /// How long the service itself may hold the request back, even in a healthy cluster.
+  raft::Micros delay_max = 0;
 };
 using RequestKinds = std::vector<RequestKind>;
 

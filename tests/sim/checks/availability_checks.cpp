@@ -164,7 +164,8 @@ void AvailabilityChecks::check(const Asked& asked, const Response& response) con
     must_be_prompt = false;
   }
   const Micros took = simulation_.events.now() - asked.sent;
-  const bool is_late = must_be_prompt && condition_.patience && took > *condition_.patience;
+  const bool is_late =
+      must_be_prompt && condition_.patience && took > *condition_.patience + asked.kind.delay_max;
   require(matches(response, expected) && !is_late, "drill: ", asked.kind.name, " at process ",
           asked.process.index(), " is ", text_of(response), " after ", took, " us", when,
           condition_.name);

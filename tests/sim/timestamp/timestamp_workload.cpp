@@ -82,7 +82,12 @@ class TimestampWorkload final : public Workload {
     const auto ask = [this](Process& process, const RequestKind::Done& done) {
       send(process, {}, [done](const timestamp::Answer& answer) { done(response_of(answer)); });
     };
-    return {{.name = "a timestamp", .need = Need::kChange, .ask = ask, .is_repeated = true}};
+    // After the clocks were set back, a term's first take waits for one step at half speed.
+    return {{.name = "a timestamp",
+             .need = Need::kChange,
+             .ask = ask,
+             .is_repeated = true,
+             .delay_max = has_good_clocks_ ? 0 : 2 * timestamp::kStepUs}};
   }
 
   /// The clocks may still be wrong by days, in either direction.
