@@ -103,7 +103,8 @@ class Jobs(LockRows):
         self.assertEqual((True, {"PUT"}), (lock.held(), {it.method for it in self.relay.answered}))
 
     @tier("long")
-    @row(python="its driver would need 4,000 threads")
+    @row(python="its driver would need 4,000 threads", also="plain Go",
+         go="the race detector is too slow for thousands of connections")
     def test_twice_as_many_waiters_as_the_queue_has_places_each_get_one_turn(self) -> None:
         client, release = self.client(), self.occupy()
         calls = [client.begin("lock", NAME, ttl=600) for _ in range(2000)]

@@ -28,7 +28,8 @@ _SKIPPED = 77
 
 def row(also=(), **reasons):
     """Runs a case in each language, except those for which it gives a reason. `also` adds one or
-    several of "PHP", "newest Python", "newest Go" and "newest Java". Prints the row in Markdown."""
+    several of "PHP", "plain Go", "newest Python", "newest Go" and "newest Java". Prints the row in
+    Markdown."""
     assert reasons.keys() <= LANGUAGES.keys(), reasons
     languages = [name for key, name in LANGUAGES.items() if key not in reasons]
     others = [also] if isinstance(also, str) else also

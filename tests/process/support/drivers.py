@@ -80,8 +80,8 @@ def command_of(language):
         return [java if language == "Java" else newest("java"), *arguments]
     if language == "Go":
         return ["env", "GORACE=halt_on_error=1", *go_program(DRIVERS / "driver.go", race=True)]
-    assert language == "newest Go", language
-    return go_program(DRIVERS / "driver.go", go=newest("go"))
+    assert language in ("plain Go", "newest Go"), language
+    return go_program(DRIVERS / "driver.go", go="go" if language == "plain Go" else newest("go"))
 
 
 class Failure(Exception):
