@@ -69,6 +69,8 @@ class WebPage(ProcessTest):
         """The site's host name resolves to the node's address, so the browser treats the node as
         the same origin."""
         address = f"http://shop.example:{self.node.http_port}/"
+        # The node's error page stands in for the site's own page, which would have no policy.
+        self.browser.call("Page.setBypassCSP", enabled=True)
         self.browser.open(address + "status")
         self.assertEqual(403, self.post(address))
         self.assertEqual(1, ticket(self.node))
