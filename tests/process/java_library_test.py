@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""What only the Java library must survive: pools that run tasks while they wait, and a full heap.
-The cases are in drivers/JavaCases.java."""
+"""What only the Java library must survive: pools that run tasks while they wait, threads that
+start slowly, and a full heap. The cases are in drivers/JavaCases.java."""
 
 from support.compiled import java_program
 from support.drivers import DRIVERS
@@ -23,6 +23,9 @@ class Java(ProcessTest):
 
     def test_watching_a_lock_for_each_job_keeps_no_memory(self) -> None:
         self.run_case("watches", "-XX:+UseSerialGC")
+
+    def test_requests_go_on_while_a_thread_for_a_deadline_or_a_renewal_is_starting(self) -> None:
+        self.run_case("slowThreadStart")
 
     @tier("long")
     def test_ids_and_renewals_go_on_after_the_application_has_filled_the_heap(self) -> None:

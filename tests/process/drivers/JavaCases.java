@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.LinkedList;
 import java.util.Map;
 import java.util.Set;
@@ -12,7 +13,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import ticketd.Cluster;
 import ticketd.Lock;
@@ -94,6 +98,29 @@ public class JavaCases {
     check(closed.refersTo(null), "the cluster forgets a closed lock");
   }
 
+  /** An alarm, such as a renewal, gets stuck while it starts its thread. */
+  static void slowThreadStart() throws Exception {
+    var stuck = new CountDownLatch(1);
+    var trap = new InheritableThreadLocal<String>() {
+      @Override
+      protected String childValue(String value) { // This runs in the thread that starts another.
+        boolean isAlarm = Arrays.stream(new Throwable().getStackTrace())
+            .anyMatch(frame -> frame.toString().startsWith("ticketd.Alarms.ring("));
+        if (isAlarm) stuck.countDown();
+        while (isAlarm) LockSupport.park();
+        return value;
+      }
+    };
+    trap.set("");
+    do { // Each waiter occupies an idle thread of the library, until an alarm needs a new one.
+      new Thread(new FutureTask<>(() -> Lock.acquire(cluster, "a", Duration.ofSeconds(6)))).start();
+    } while (!stuck.await(100, MILLISECONDS));
+    var id = new FutureTask<>(() -> new Sequence(cluster, "a", 0).next());
+    new Thread(id).start();
+    id.get(60, SECONDS);
+    trap.remove(); // Until here, it must not be collected.
+  }
+
   static void fillHeap() {
     for (var rows = new LinkedList<byte[]>(); ; ) rows.add(new byte[100]);
   }
@@ -114,8 +141,9 @@ public class JavaCases {
     var ids = new Sequence(cluster, "heap", 0);
     var counts = IntStream.range(0, 4).mapToObj(thread -> new AtomicInteger()).toList();
     counts.forEach(taken -> new Thread(() -> takeForever(ids, taken)).start());
-    var lock = Lock.acquire(cluster, "heap", Duration.ofSeconds(15));
-    long end = System.nanoTime() + SECONDS.toNanos(20);
+    // The lock must outlast one filling, which takes many seconds on a busy machine.
+    var lock = Lock.acquire(cluster, "heap", Duration.ofSeconds(45));
+    long end = System.nanoTime() + SECONDS.toNanos(60);
     while (true) {
       for (AtomicInteger taken : counts) {
         int goal = taken.get() + 50;

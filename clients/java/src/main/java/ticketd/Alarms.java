@@ -49,17 +49,23 @@ final class Alarms {
     return alarm;
   }
 
-  private synchronized void ring() throws InterruptedException {
+  /** Starting a thread can take long, and each request needs the monitor, so this is outside it. */
+  private void ring() throws InterruptedException {
+    for (Alarm alarm = awaitDue(); alarm != null; alarm = awaitDue()) {
+      background.run(alarm.task);
+      alarm.cancel();
+    }
+  }
+
+  /** Returns null if no alarm is left. The thread must end then. */
+  private synchronized Alarm awaitDue() throws InterruptedException {
     while (!pending.isEmpty()) {
       wakesAt = pending.first().due;
-      if (now() < wakesAt) {
-        NANOSECONDS.timedWait(this, wakesAt - now());
-      } else {
-        background.run(pending.first().task);
-        pending.remove(pending.first());
-      }
+      if (now() >= wakesAt) return pending.first();
+      NANOSECONDS.timedWait(this, wakesAt - now());
     }
     hasThread = false;
+    return null;
   }
 
   private long now() {
