@@ -12,9 +12,10 @@ ticketd_python_test(lint_catches_faults new_files_test.py LABELS long)
 ticketd_add_test(lint_no_source_is_ignored
   COMMAND git -C ${PROJECT_SOURCE_DIR} ls-files --cached --ignored -X .gitignore -X .dockerignore
   PROPERTIES FAIL_REGULAR_EXPRESSION ".")
-# The linters only compute. They start first, and get the time in which the other tests wait.
+# The linters only compute. They start first, and get the time in which the other tests wait. So
+# their time limit must exceed that of a whole run with the long tests.
 ticketd_add_test(lint COMMAND nice -n 19 ${PROJECT_SOURCE_DIR}/scripts/lint
-  TIMEOUT 3600 PROPERTIES COST 2000)
+  TIMEOUT 14400 PROPERTIES COST 2000)
 # lint_catches_faults writes faulty files below base/, which the others must not see.
 set_tests_properties(lint PROPERTIES RESOURCE_LOCK sources_of_lint)
 set_tests_properties(lint_layers PROPERTIES RESOURCE_LOCK sources_of_layers)

@@ -187,8 +187,8 @@ class GoAndJava(Shop):
     def test_java_works_with_gradle_in_both_of_its_languages(self):
         shutil.copytree(self.downloads, self.shop, dirs_exist_ok=True)
         gradle = f"'{newest('gradle')}' --offline --no-daemon --quiet -g ../gradle clean classes"
-        self.build({**MAVEN_FILES, "build.gradle": f'plugins {{ id("java") }}\n{GRADLE}'},
-                   f"{gradle}; mv build.gradle build.gradle.kts; {gradle}")
+        self.build({**MAVEN_FILES, "build.gradle": f'plugins {{ id("java") }}\n{GRADLE}'}, gradle)
+        self.shell(f"mv build.gradle build.gradle.kts; {gradle}")
         jar = min(self.shop.glob("*[0-9].jar"))
         self.check_failover("java", "-cp", f"build/classes/java/main:{jar}", "Shop")
 

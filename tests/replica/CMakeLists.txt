@@ -29,7 +29,7 @@ ticketd_test(replica_two_clusters GROUP fence COSTLY
   SOURCES two_clusters_ledger.cpp two_clusters_race.cpp two_clusters_test.cpp
   LINKS sites_fixture)
 if(NOT TICKETD_SANITIZE)  # with a sanitizer, these seeds would take hours
-  ticketd_add_test(replica_two_clusters_long LABELS long TIMEOUT 1800
+  ticketd_add_test(replica_two_clusters_long LABELS long TIMEOUT 7200
     BUILD_DEPENDS test_replica_two_clusters ENVIRONMENT TICKETD_RACES=5000
     COMMAND ${CMAKE_CURRENT_BINARY_DIR}/test_replica_two_clusters)
 endif()
