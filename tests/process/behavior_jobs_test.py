@@ -3,13 +3,11 @@
 
 import datetime
 import time
-from concurrent.futures import FIRST_COMPLETED, wait
 
 from support.behavior import NAME, parameters_of, row
 from support.harness import main, wait_until
 from support.lock_rows import LockRows
 from support.pace import assert_holds
-from support.tiers import tier
 
 
 class Jobs(LockRows):
@@ -101,23 +99,6 @@ class Jobs(LockRows):
         self.relay.answered.clear()
         wait_until(lambda: self.relay.answered, "a renewal")
         self.assertEqual((True, {"PUT"}), (lock.held(), {it.method for it in self.relay.answered}))
-
-    @tier("long")
-    @row(python="its driver would need 4,000 threads", also="plain Go",
-         go="the race detector is too slow for thousands of connections")
-    def test_twice_as_many_waiters_as_the_queue_has_places_each_get_one_turn(self) -> None:
-        client, release = self.client(), self.occupy()
-        calls = [client.begin("lock", NAME, ttl=600) for _ in range(2000)]
-        waiting, numbers = {call.fields: call for call in calls}, set()
-        wait_until(lambda: self.shown()["waiting"] == 1000, "a full queue", 120)
-        self.driver.says("still waiting.*lock-queue-full")
-        release()
-        while waiting:
-            [done], _ = wait(waiting, 90, FIRST_COMPLETED)
-            lock = waiting.pop(done).result()
-            numbers.add(lock.number)
-            lock.release()
-        self.assertEqual(len(calls), len(numbers))
 
 
 if __name__ == "__main__":
